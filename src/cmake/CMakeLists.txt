@@ -62,7 +62,10 @@ target_include_directories(casty-core PUBLIC "${casty_root}/include")
 target_compile_definitions(casty-core PRIVATE CASTY_VERSION="${PROJECT_VERSION}")
 target_link_libraries(casty-core
   PUBLIC Threads::Threads ${casty_boost} ${casty_cereal}
-  PRIVATE ${casty_libpq} ${casty_spdlog} ${casty_sqlite3} ${casty_tomlplusplus})
+  PRIVATE ${casty_spdlog} ${casty_sqlite3} ${casty_tomlplusplus})
+if(casty_libpq)
+  casty_use_libpq(casty-core)
+endif()
 
 casty_library(observe)
 target_link_libraries(casty-observe PUBLIC casty::core)

@@ -105,6 +105,30 @@ function(casty_want name title option package)
   endif()
 endfunction()
 
+# A shared library loads libpq at its first connection, and needs only the headers: see
+# docs/decisions/0104-loading-libpq.md. That requires an installed, shared libpq. A package manager
+# may provide an archive or an interface target instead, which is linked.
+function(casty_use_libpq target)
+  get_target_property(is_imported ${casty_libpq} IMPORTED)
+  get_target_property(type ${casty_libpq} TYPE)
+  set(library "")
+  if(is_imported AND type MATCHES "^(SHARED|UNKNOWN)_LIBRARY$")
+    get_target_property(library ${casty_libpq} LOCATION)
+  endif()
+  if(NOT BUILD_SHARED_LIBS OR NOT library MATCHES "/libpq\\.so[.0-9]*$")
+    target_link_libraries(${target} PRIVATE ${casty_libpq})
+    return()
+  endif()
+  set(folder "")
+  if(NOT CMAKE_CROSSCOMPILING)
+    get_filename_component(folder "${library}" DIRECTORY)
+  endif()
+  target_compile_definitions(${target} PRIVATE CASTY_LOADS_LIBPQ "CASTY_LIBPQ_FOLDER=\"${folder}\"")
+  target_include_directories(${target} SYSTEM PRIVATE
+    "$<TARGET_PROPERTY:${casty_libpq},INTERFACE_INCLUDE_DIRECTORIES>")
+  target_link_libraries(${target} PRIVATE ${CMAKE_DL_LIBS})
+endfunction()
+
 find_package(Threads REQUIRED)
 casty_require(boost Boost PACKAGE Boost CONFIG TARGETS Boost::headers Boost::boost HEADERS .)
 casty_require(cereal cereal PACKAGE cereal CONFIG TARGETS cereal::cereal HEADERS include)

@@ -5,6 +5,7 @@
 
 #include "persistence/claim_lister.hpp"
 #include "persistence/grouped_journal.hpp"
+#include "persistence/postgres/libpq.hpp"
 #include "persistence/postgres/open_journal.hpp"
 #include "persistence/postgres/store.hpp"
 
@@ -42,5 +43,7 @@ journal postgres::open_storage(const std::string& conninfo) {
   const postgres_options options;
   return journal(std::make_shared<server_journal>(options.group_max, conninfo, options, true));
 }
+
+void postgres::require_libpq() { (void)libpq(); }
 
 }  // namespace casty

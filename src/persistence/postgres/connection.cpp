@@ -12,9 +12,9 @@
 #include <future>
 #include <utility>
 
-#include <libpq-fe.h>
 #include <boost/endian/conversion.hpp>
 
+#include "persistence/postgres/libpq.hpp"
 #include "runtime/services/thread_name.hpp"
 
 namespace casty::postgres {
@@ -53,7 +53,7 @@ constexpr std::string_view lock_timeout_state = "55P03";
 }
 
 [[nodiscard]] std::string field_of(const pg_result* response, int field) {
-  return trimmed(::PQresultErrorField(response, field));
+  return trimmed(libpq().PQresultErrorField(response, field));
 }
 
 struct duplicate_descriptor {
@@ -92,18 +92,18 @@ parameters& parameters::add(std::string_view bytes) {
   return *this;
 }
 
-void rows::closer::operator()(pg_result* handle) const noexcept { ::PQclear(handle); }
+void rows::closer::operator()(pg_result* handle) const noexcept { libpq().PQclear(handle); }
 
-int rows::count() const noexcept { return ::PQntuples(result_.get()); }
+int rows::count() const noexcept { return libpq().PQntuples(result_.get()); }
 
 bool rows::is_null(int row, int column) const noexcept {
-  return ::PQgetisnull(result_.get(), row, column) != 0;
+  return libpq().PQgetisnull(result_.get(), row, column) != 0;
 }
 
 std::int64_t rows::number(int row, int column) const noexcept {
   const std::string_view value = text(row, column);
   std::int64_t number = 0;
-  if (::PQfformat(result_.get(), column) != binary) {
+  if (libpq().PQfformat(result_.get(), column) != binary) {
     std::from_chars(value.data(), value.data() + value.size(), number);
     return number;
   }
@@ -126,8 +126,8 @@ byte_view rows::bytes(int row, int column) const noexcept {
 }
 
 std::string_view rows::text(int row, int column) const noexcept {
-  return {::PQgetvalue(result_.get(), row, column),
-          static_cast<std::size_t>(::PQgetlength(result_.get(), row, column))};
+  return {libpq().PQgetvalue(result_.get(), row, column),
+          static_cast<std::size_t>(libpq().PQgetlength(result_.get(), row, column))};
 }
 
 /// The results of a transaction, and its first error.
@@ -141,10 +141,10 @@ struct connection::outcome {
 
 connection::connection(const std::string& conninfo, wait_limit limit, wanted_host wanted)
     : limit_(std::move(limit)), handle_(open_connection(conninfo, limit_, wanted)) {
-  if (!is_good() || ::PQsetnonblocking(handle_.get(), 1) != 0) {
+  if (!is_good() || libpq().PQsetnonblocking(handle_.get(), 1) != 0) {
     fail();
   }
-  ::PQsetNoticeReceiver(handle_.get(), take_notice, this);
+  libpq().PQsetNoticeReceiver(handle_.get(), take_notice, this);
   can_check_client_ = ask(watch_client_sql, parameters().add(announced_pid())).truth(0, 0);
 }
 
@@ -152,7 +152,7 @@ connection::connection(const std::string& conninfo, wait_limit limit, wanted_hos
 // passes an error as a notice, if it arrives while no statement runs.
 void connection::take_notice(void* self, const pg_result* notice) noexcept {
   const auto has = [notice](int field, std::string_view value) {
-    const char* const found = ::PQresultErrorField(notice, field);
+    const char* const found = libpq().PQresultErrorField(notice, field);
     return found != nullptr && found == value;
   };
   auto& to = *static_cast<connection*>(self);
@@ -161,35 +161,37 @@ void connection::take_notice(void* self, const pg_result* notice) noexcept {
 }
 
 bool connection::is_good() const noexcept {
-  return !has_failed_ && ::PQstatus(handle_.get()) == CONNECTION_OK;
+  return !has_failed_ && libpq().PQstatus(handle_.get()) == CONNECTION_OK;
 }
 
 // The server sends a reason, and closes the connection only when its process has ended. A write in
 // between would count as lost, although it cannot have run.
 bool connection::is_closed() {
-  pollfd socket{::PQsocket(handle_.get()), POLLIN, 0};
+  pollfd socket{libpq().PQsocket(handle_.get()), POLLIN, 0};
   while (is_good() && ::poll(&socket, 1, 0) > 0) {
-    has_failed_ = ::PQconsumeInput(handle_.get()) == 0;
-    (void)::PQisBusy(handle_.get());  // parses the input
+    has_failed_ = libpq().PQconsumeInput(handle_.get()) == 0;
+    (void)libpq().PQisBusy(handle_.get());  // parses the input
     has_failed_ |= is_dismissed_;
   }
   return !is_good();
 }
 
-std::int64_t connection::announced_pid() const noexcept { return ::PQbackendPID(handle_.get()); }
+std::int64_t connection::announced_pid() const noexcept {
+  return libpq().PQbackendPID(handle_.get());
+}
 
 void connection::fail(std::string_view reason) {
   has_failed_ = true;
-  throw failure(errc::unavailable,
-                reason.empty() ? trimmed(::PQerrorMessage(handle_.get())) : std::string(reason),
-                false);
+  throw failure(
+      errc::unavailable,
+      reason.empty() ? trimmed(libpq().PQerrorMessage(handle_.get())) : std::string(reason), false);
 }
 
 // Waits until the socket is ready for `events`, or has an error, which libpq then reports.
 void connection::wait_for(short events) {
   try {
     limit_.wait([&](int milliseconds) {
-      pollfd socket{::PQsocket(handle_.get()), events, 0};
+      pollfd socket{libpq().PQsocket(handle_.get()), events, 0};
       const int found = ::poll(&socket, 1, milliseconds);
       return found > 0 || (found < 0 && errno != EINTR);
     });
@@ -201,13 +203,14 @@ void connection::wait_for(short events) {
 }
 
 void connection::flush() {
-  for (int left = ::PQflush(handle_.get()); left != 0; left = ::PQflush(handle_.get())) {
+  for (int left = libpq().PQflush(handle_.get()); left != 0;
+       left = libpq().PQflush(handle_.get())) {
     if (left < 0) {
       fail();
     }
     // Also reads: a server that cannot send its results accepts no more statements.
     wait_for(POLLIN | POLLOUT);
-    if (::PQconsumeInput(handle_.get()) == 0) {
+    if (libpq().PQconsumeInput(handle_.get()) == 0) {
       fail();
     }
   }
@@ -215,20 +218,20 @@ void connection::flush() {
 
 // Returns null after the last result of a statement.
 pg_result* connection::next_result() {
-  while (::PQisBusy(handle_.get()) == 1) {
+  while (libpq().PQisBusy(handle_.get()) == 1) {
     wait_for(POLLIN);
-    if (::PQconsumeInput(handle_.get()) == 0) {
+    if (libpq().PQconsumeInput(handle_.get()) == 0) {
       break;  // libpq returns the reason as a result
     }
   }
-  return ::PQgetResult(handle_.get());
+  return libpq().PQgetResult(handle_.get());
 }
 
 // Of one message, or of one statement of a pipeline.
 void connection::receive_results(outcome& to) {
   while (pg_result* const response = next_result()) {
     rows result(response);
-    const ExecStatusType status = ::PQresultStatus(response);
+    const ExecStatusType status = libpq().PQresultStatus(response);
     if (status == PGRES_TUPLES_OK) {
       to.results.push_back(std::move(result));
     } else if (status == PGRES_PIPELINE_SYNC) {
@@ -237,7 +240,7 @@ void connection::receive_results(outcome& to) {
       to.state = field_of(response, PG_DIAG_SQLSTATE);
       to.is_fatal = field_of(response, PG_DIAG_SEVERITY_NONLOCALIZED) != "ERROR";
       // The whole message would quote the statement, with its events.
-      to.reason = to.state.empty() ? trimmed(::PQresultErrorMessage(response))
+      to.reason = to.state.empty() ? trimmed(libpq().PQresultErrorMessage(response))
                                    : field_of(response, PG_DIAG_MESSAGE_PRIMARY);
     }
     if (!is_good()) {
@@ -257,7 +260,7 @@ std::vector<rows> connection::finish(outcome& ended) {
   if (!ended.has_error) {
     return std::move(ended.results);
   }
-  if (::PQtransactionStatus(handle_.get()) != PQTRANS_IDLE) {
+  if (libpq().PQtransactionStatus(handle_.get()) != PQTRANS_IDLE) {
     send_message("ROLLBACK");
   }
   if (ended.state == lock_timeout_state) {
@@ -270,13 +273,13 @@ std::vector<rows> connection::finish(outcome& ended) {
 // So a thread sends with blocking, and this one ends it after a timeout. libpq closes its
 // descriptor after an error, hence the duplicate. The timeout allows one second for each megabyte.
 void connection::send_large(const std::string& sql) {
-  const duplicate_descriptor socket(::PQsocket(handle_.get()));
-  if (socket.number < 0 || ::PQsetnonblocking(handle_.get(), 0) != 0) {
+  const duplicate_descriptor socket(libpq().PQsocket(handle_.get()));
+  if (socket.number < 0 || libpq().PQsetnonblocking(handle_.get(), 0) != 0) {
     fail("the socket cannot be prepared for a large write");
   }
   std::future<int> sent = std::async(std::launch::async, [handle = handle_.get(), &sql] {
     detail::name_this_thread("casty-pg-send");
-    return ::PQsendQuery(handle, sql.c_str());
+    return libpq().PQsendQuery(handle, sql.c_str());
   });
   const duration transfer = duration::seconds(std::ssize(sql) / 1'000'000);
   try {
@@ -289,7 +292,7 @@ void connection::send_large(const std::string& sql) {
     has_timed_out_ = true;
     throw;
   }
-  if (sent.get() == 0 || ::PQsetnonblocking(handle_.get(), 1) != 0) {
+  if (sent.get() == 0 || libpq().PQsetnonblocking(handle_.get(), 1) != 0) {
     fail();
   }
 }
@@ -308,7 +311,7 @@ std::vector<rows> connection::execute(std::string sql, work_length length) {
 std::vector<rows> connection::send_message(const std::string& sql) {
   if (sql.size() >= large_message_bytes) {
     send_large(sql);
-  } else if (::PQsendQuery(handle_.get(), sql.c_str()) == 0) {
+  } else if (libpq().PQsendQuery(handle_.get(), sql.c_str()) == 0) {
     fail();
   }
   flush();
@@ -326,9 +329,9 @@ void connection::send(const statement& sent) {
     lengths.push_back(static_cast<int>(each.size()));
   }
   const std::vector<int> formats(values.size(), binary);
-  if (::PQsendQueryParams(handle_.get(), sent.sql, static_cast<int>(values.size()),
-                          sent.values.types_.data(), values.data(), lengths.data(), formats.data(),
-                          binary) == 0) {
+  if (libpq().PQsendQueryParams(handle_.get(), sent.sql, static_cast<int>(values.size()),
+                                sent.values.types_.data(), values.data(), lengths.data(),
+                                formats.data(), binary) == 0) {
     fail();
   }
 }
@@ -352,7 +355,7 @@ std::vector<rows> connection::send_pipeline(std::span<const statement> statement
                                             work_length length) {
   const std::vector<std::string> limits =
       transaction_limits(limit_.timeout(), length, can_check_client_);
-  if (::PQenterPipelineMode(handle_.get()) == 0) {
+  if (libpq().PQenterPipelineMode(handle_.get()) == 0) {
     fail();
   }
   send({"BEGIN ISOLATION LEVEL READ COMMITTED"});
@@ -363,7 +366,7 @@ std::vector<rows> connection::send_pipeline(std::span<const statement> statement
     send(each);
   }
   send({"COMMIT"});
-  if (::PQpipelineSync(handle_.get()) == 0) {
+  if (libpq().PQpipelineSync(handle_.get()) == 0) {
     fail();
   }
   flush();
@@ -372,7 +375,7 @@ std::vector<rows> connection::send_pipeline(std::span<const statement> statement
   for (std::size_t left = limits.size() + statements.size() + 3; left != 0; --left) {
     receive_results(ended);
   }
-  if (::PQexitPipelineMode(handle_.get()) == 0) {
+  if (libpq().PQexitPipelineMode(handle_.get()) == 0) {
     fail(ended.reason);
   }
   return finish(ended);

@@ -9,9 +9,8 @@
 #include <thread>
 #include <utility>
 
-#include <libpq-fe.h>
-
 #include "core/reject_if.hpp"
+#include "persistence/postgres/libpq.hpp"
 #include "persistence/store_requests.hpp"
 #include "runtime/services/thread_name.hpp"
 
@@ -33,7 +32,7 @@ constexpr std::string_view mistyped_conninfo =
 // part of the password, which libpq takes for a host, a port or a database.
 [[nodiscard]] bool may_quote_password(const std::string& conninfo) {
   const std::unique_ptr<PQconninfoOption, decltype(&::PQconninfoFree)> parsed(
-      ::PQconninfoParse(conninfo.c_str(), nullptr), &::PQconninfoFree);
+      libpq().PQconninfoParse(conninfo.c_str(), nullptr), libpq().PQconninfoFree);
   reject_if(parsed == nullptr, std::string(mistyped_conninfo));
   const auto is_suspicious = [](std::string_view name, std::string_view value) {
     return name == "port" ? value.find_first_not_of("0123456789,") != std::string_view::npos
@@ -58,12 +57,12 @@ constexpr std::string_view mistyped_conninfo =
   const std::array<const char*, 6> values{
       seconds.c_str(),  "casty", "30", wanted == wanted_host::writable ? "read-write" : nullptr,
       conninfo.c_str(), nullptr};
-  return connection_handle(::PQconnectdbParams(names.data(), values.data(), 1));
+  return connection_handle(libpq().PQconnectdbParams(names.data(), values.data(), 1));
 }
 
 }  // namespace
 
-void connection_closer::operator()(pg_conn* handle) const noexcept { ::PQfinish(handle); }
+void connection_closer::operator()(pg_conn* handle) const noexcept { libpq().PQfinish(handle); }
 
 // Only the blocking function of libpq goes on to the next host after a timeout, and it cannot be
 // interrupted. So it runs on a thread that a journal can leave behind at its end.
@@ -86,7 +85,7 @@ connection_handle open_connection(const std::string& conninfo, const wait_limit&
   }
   connecting.join();
   connection_handle handle = opened.get();
-  if (hides_reason && ::PQstatus(handle.get()) != CONNECTION_OK) {
+  if (hides_reason && libpq().PQstatus(handle.get()) != CONNECTION_OK) {
     throw detail::store_failure(errc::unavailable, mistyped_conninfo, false);
   }
   return handle;

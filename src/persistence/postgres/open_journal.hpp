@@ -12,4 +12,9 @@ namespace casty::postgres {
 /// choice, because programs of an early release may use it.
 [[nodiscard]] journal open_storage(const std::string& conninfo);
 
+/// Loads libpq without connecting, so that a node reports its absence before it joins a cluster.
+///
+/// @throws  `casty::error` with bad_argument.
+void require_libpq();
+
 }  // namespace casty::postgres
