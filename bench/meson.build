@@ -72,45 +72,59 @@ bench_main = static_library(
   'support/two_cores.cpp',
   # Sanitizers replace malloc themselves.
   cpp_args: [casty_warnings, get_option('b_sanitize') == 'none' ? [] : ['-DBENCH_SANITIZED']],
-  include_directories: private,
-  dependencies: [casty_core_dep, benchmark_dep, threads],
+  include_directories: [public, private],
+  dependencies: [public_dependencies, benchmark_dep],
 )
 # Uses a private server, like the tests.
 postgres_args = []
-if libpq.found() and get_option('tests').allowed() and is_variable('postgres_tools') and postgres_tools.found()
+postgres_tools = find_program(
+  'pg_ctl',
+  dirs: run_command('sh', '-c', 'ls -d /usr/lib/postgresql/*/bin 2>/dev/null || true', check: false)
+    .stdout().split(),
+  required: false,
+)
+if libpq.found() and postgres_tools.found()
   bench_programs += 'micro/persist_postgres.cpp'
   postgres_args = ['-DCASTY_POSTGRES_BIN="@0@"'.format(fs.parent(postgres_tools.full_path()))]
 endif
 
 # Benchmarks between nodes, if these are built.
-cluster_dep = []
+node_programs = []
 if is_variable('casty_cluster_dep')
-  bench_programs += [
+  node_programs = [
     'micro/entities.cpp', 'micro/remote_ping_pong.cpp', 'micro/remote_tell.cpp',
     'micro/simulation.cpp', 'micro/linear_time_node.cpp', 'cluster/member_changes.cpp',
-    'micro/remote_source.cpp',
+    'micro/remote_source.cpp', 'cluster/attacks.cpp',
   ]
   cluster_dep = [casty_cluster_dep, boost]
-  # Creates certificates, like the tests.
-  if is_variable('source_path')
-    bench_programs += 'cluster/attacks.cpp'
-  endif
+  # `attacks` creates certificates with tools/casty-cert, also in a build without tests.
+  bench_source_path = static_library(
+    'bench_source_path',
+    '../tests/support/source_path.cpp',
+    cpp_args: '-DCASTY_SOURCE_ROOT="@0@"'.format(meson.project_source_root()),
+    include_directories: include_directories('../tests'),
+  )
 endif
 
 bench_executables = []
-foreach program : bench_programs
+foreach program : bench_programs + node_programs
   name = program.split('/')[1].split('.')[0]
+  # A program links only the libraries that it uses, so that bench/run builds no others.
+  if program.startswith('savina/')
+    linked = casty_runtime_dep
+  elif program in node_programs
+    linked = [cluster_dep, name == 'entities' ? casty_ddata_dep : []]
+  else
+    linked = [casty_core_dep, sqlite, name == 'persist_postgres' ? libpq : []]
+  endif
   bench = executable(
     'bench_' + name,
     program,
-    cpp_args: [casty_warnings, postgres_args],
+    cpp_args: [casty_warnings, name == 'persist_postgres' ? postgres_args : []],
     link_whole: bench_main,
-    link_with: name == 'attacks' ? source_path : [],
+    link_with: name == 'attacks' ? bench_source_path : [],
     include_directories: [include_directories('../tests'), private],
-    dependencies: [
-      casty_core_dep, cluster_dep, benchmark_dep, sqlite, libpq,
-      name == 'entities' ? casty_ddata_dep : [],
-    ],
+    dependencies: [linked, benchmark_dep],
   )
   bench_executables += bench
   benchmark(name, bench, suite: 'bench', timeout: 900)
@@ -156,6 +170,17 @@ if is_variable('admin_node')
     depends: [bench_executables, admin_node, casty_tool],
     suite: 'bench',
     timeout: 240,
+  )
+endif
+
+if is_variable('ledger')
+  test(
+    'bench run ledger',
+    python,
+    args: [files('run'), 'failures', '--build', meson.project_build_root(), '--tiny', '--filter', 'ledger'],
+    depends: ledger,
+    suite: 'bench',
+    timeout: 300,
   )
 endif
 
@@ -214,6 +239,9 @@ if is_variable('casty_cluster_dep')
 endif
 
 test('bench goals', python, args: files('support/goals_test.py'), suite: 'bench')
+needs_test = [files('support/needs_test.py'), meson.project_build_root()]
+test('bench needs', python, args: [needs_test, 'Selection'], suite: 'bench', timeout: 120)
+test('bench names', python, args: [needs_test, 'Programs'], depends: bench_executables, suite: 'bench')
 
 # The compile time of casty. A sanitizer does not affect it, so the test is then skipped.
 measure = files('compile_time/measure.py')

@@ -61,6 +61,11 @@ SCENARIOS = [
 ]
 
 
+def selected(pattern: str | None, is_tiny: bool) -> list[Scenario]:
+    return [scenario for scenario in (SCENARIOS[:1] if is_tiny else SCENARIOS)
+            if re.search(pattern or "", scenario.name)]
+
+
 def longest_seconds(printed: str, event: str) -> float:
     """The maximum in all lines with `EVENT after 1.2 s` or `EVENT after 1.2 s and 3.4 s`."""
     found = re.findall(rf"{re.escape(event)} after ([\d.]+) s(?: and ([\d.]+) s)?", printed)
@@ -92,8 +97,8 @@ def take(build: pathlib.Path, repeat: int, pattern: str | None,
     commands = {test["name"]: test["cmd"] for test in tests}
     figures: list[Figure] = []
     failed = []
-    for scenario in SCENARIOS[:1] if is_tiny else SCENARIOS:
-        if scenario.test in commands and re.search(pattern or "", scenario.name):
+    for scenario in selected(pattern, is_tiny):
+        if scenario.test in commands:
             print(f"{scenario.test}: {scenario.name}", file=sys.stderr, flush=True)
             try:
                 figures += measure(scenario, commands[scenario.test], build, repeat)

@@ -15,7 +15,7 @@ import subprocess
 import sys
 import tempfile
 
-from support import rival_headers
+from support import names, rival_headers
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 UNITS = {"ns": 1, "us": 1e3, "ms": 1e6, "s": 1e9}
@@ -54,13 +54,13 @@ def run(command):
     return done.stdout
 
 
-def programs(build, suites):
-    """(suite, program) of all benchmarks that are built, sorted by suite and name."""
-    for source in sorted((ROOT / "bench").glob("*/*.cpp")):
-        suite = source.parent.name
-        program = build / "bench" / f"bench_{source.stem}"
-        if program.is_file() and suite in suites:
-            yield suite, program
+def programs(build, suites, pattern=None):
+    """(suite, program) of the matching benchmarks that are built, sorted by suite and name."""
+    for suite in sorted(suites):
+        for name in names.programs(suite, pattern):
+            program = build / "bench" / f"bench_{name}"
+            if program.is_file():
+                yield suite, program
 
 
 def name_of(run_name):
@@ -116,7 +116,7 @@ def of_program(suite, program, options, aged=False):
 def of_casty(options, suites, aged=()):
     """Runs all benchmarks of the suites, and returns their figures and the programs that failed.
     With `aged`, runs only these programs, in processes with aged memory."""
-    found = [(suite, program) for suite, program in programs(options.build, suites)
+    found = [(suite, program) for suite, program in programs(options.build, suites, options.filter)
              if not aged or program.name.removeprefix("bench_") in aged]
     figures, failed = [], []
     for number, (suite, program) in enumerate(found, start=1):

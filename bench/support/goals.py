@@ -24,7 +24,7 @@ REPLIES = "Time of a reply from a replicated store, 99th percentile"
 DATA = "Distributed data, beside other stores; the factors state how much faster casty is"
 LARGE_DATA = "Much distributed data, in SQLite"
 CATCH_UP = "A new node copies a shard, under load"
-OVERLOAD = "Twice the capacity for 60 s"
+OVERLOAD = "Twice the closed-loop rate for 60 s"
 SERVICE = "The job, beside other stores; the factors state how much faster casty is"
 SERVICE_COSTS = "Costs of the job"
 
@@ -238,6 +238,11 @@ def failures():
         yield Goal(FAILURES, what, bench, limit, scale=1e-9, unit="s")
 
 
+def ledger():
+    yield Goal(FAILURES, "failover: one of the ledger's 3 processes is killed", "ledger/failover", 10,
+               scale=1e-9, unit="s")
+
+
 def service():
     rate, milliseconds = {"unit": "/s", "is_rate": True}, {"scale": 1e-6, "unit": "ms"}
     yield Goal(SERVICE, "three copies, 64 in flight", "service/job", rates={"postgres": 4}, **rate)
@@ -351,7 +356,7 @@ def overload():
     for what, kind in (("one entity", "one"), ("one entity, exactly_once", "one_once"),
                        ("10,000 entities", "many"), ("10,000 entities, exactly_once", "many_once")):
         name = f"overload/{kind}"
-        yield Goal(OVERLOAD, f"{what}: capacity", f"{name}/capacity", unit="/s")
+        yield Goal(OVERLOAD, f"{what}: closed-loop rate", f"{name}/capacity", unit="/s")
         yield Goal(OVERLOAD, f"{what}: goodput", f"{name}/goodput", at_least=80, **percent)
         yield Goal(OVERLOAD, f"{what}: memory after 60 s over 40 s", f"{name}/memory", 1.1, unit="x")
         yield Goal(OVERLOAD, f"{what}: largest process", f"{name}/resident", scale=1e-6, unit="MB")

@@ -5,14 +5,16 @@ import json
 import pathlib
 import re
 import statistics
+import subprocess
 import sys
+import tempfile
 import unittest
 
 sys.dont_write_bytecode = True
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "bench"))
 
-from support import failures, figures, goals, increments, plot
+from support import failures, figures, goals, increments, ledger, plot
 
 RATES = {"caf": 10, "erlang": 3}
 
@@ -114,8 +116,22 @@ class Failures(unittest.TestCase):
             for text in (*cases, *scenario.events.values()):
                 self.assertIn(text, source.read_text())
 
+    def test_the_failover_of_the_ledger_may_take_ten_seconds(self):
+        [goal] = goals.ledger()
+        for seconds, verdict in (("9.9", "met"), ("10.1", "missed")):
+            measured = ledger.failover_seconds(f"nodes: 3\nfailover_seconds: {seconds}\n")
+            self.assertEqual(judge(goal, {goal.bench: [measured * 1e9]})["verdict"], verdict)
+        self.assertRaises(RuntimeError, ledger.failover_seconds, "nodes: 3\n")
+
 
 class Plot(unittest.TestCase):
+    def test_the_chart_of_the_manual_shows_the_stored_results_of_the_job(self):
+        with tempfile.NamedTemporaryFile("r") as chart:
+            subprocess.run([sys.executable, ROOT / "bench/run", "--svg", chart.name], check=True)
+            drawn = chart.read()
+        self.assertIn("The job", drawn)
+        self.assertEqual(drawn, (ROOT / "docs/performance.svg").read_text())
+
     def test_bars_are_as_long_as_the_figures(self):
         bars = [("casty", 10, "10 ns"), ("CAF", 100, "100 ns")]
         drawn = plot.plot({"Times": [("ping-pong", bars)]})

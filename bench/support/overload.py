@@ -1,4 +1,4 @@
-"""Measures three hosts under twice their capacity, and their recovery.
+"""Measures three hosts under twice their closed-loop rate, and their recovery.
 
 See bench/replication/README.md.
 """
@@ -17,6 +17,11 @@ UNITS = {"capacity": "/s", "goodput": "", "memory": "", "resident": "B", "recove
 
 class Protected(Casty):
     PROGRAM = "bench/bench_overload_node"
+
+
+def selected(text: str | None) -> dict[str, tuple[int, int]]:
+    """The loads whose name contains the text of `--filter`."""
+    return {kind: load for kind, load in LOADS.items() if (text or "") in kind}
 
 
 def measure(servers: Servers, node: NodeOptions, load: tuple[int, int],
@@ -52,9 +57,7 @@ def take(options: argparse.Namespace) -> tuple[list[Figure], list[str]]:
     values: dict[tuple[str, str], list[float]] = {}
     failed = []
     for repetition in range(1, options.repeat + 1):
-        for kind, load in LOADS.items():
-            if options.filter and options.filter not in kind:
-                continue
+        for kind, load in selected(options.filter).items():
             print(f"[{repetition}/{options.repeat}] overload: {kind}", file=sys.stderr, flush=True)
             try:
                 with servers_in(options.scratch) as servers:
