@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Configures casty in the ways in which users get it. Nothing is compiled or downloaded.
+"""Configures casty in the ways in which users get it. Its sources are not compiled.
 
 usage: getting.py MESON [unittest arguments]
 """
@@ -58,7 +58,8 @@ class Wrap(Project):
         page = (ROOT / "docs/getting-started.md").read_text()
         wrap = re.search(r"^\[wrap-git\].*?(?=^```)", page, re.MULTILINE | re.DOTALL)[0]
         write(self.folder / "subprojects/casty.wrap", wrap)
-        (self.folder / "subprojects/casty").symlink_to(ROOT)
+        if not (self.folder / "subprojects/casty").exists():
+            (self.folder / "subprojects/casty").symlink_to(ROOT)
         used = ", ".join(f"dependency('casty-{each}')" for each in libraries)
         write(
             self.folder / "meson.build",
@@ -77,13 +78,53 @@ class Wrap(Project):
 
     def test_each_library_is_provided_and_each_shared_one_is_installed(self):
         write_toml_project(self.folder / "subprojects" / folder_of_wrap("tomlplusplus"))
-        self.configure(LIBRARIES[::-1], "--force-fallback-for=casty,tomlplusplus")
+        fallbacks = "--force-fallback-for=casty,tomlplusplus"
+        self.configure(LIBRARIES[::-1], fallbacks, "-Dcasty:install=enabled")
 
         shared = [each for each in self.introspect("targets") if each["type"] == "shared library"]
         self.assertEqual(
             {each["name"]: each["installed"] for each in shared},
             {f"casty-{each}": True for each in LIBRARIES},
         )
+
+    def test_a_shared_casty_compiles_what_is_linked_unless_all_is_to_be_installed(self):
+        self.configure(["core"])
+        self.assertEqual(self.compiled_units(), sorted(units_of("core")))
+
+        run(MESON, "setup", "--reconfigure", "build", "-Dcasty:install=enabled", folder=self.folder)
+        self.assertEqual(self.compiled_units(), sorted(sum(map(units_of, LIBRARIES), [])))
+
+    def copy_with_tiny_sources(self):
+        """Each library gets one function, which calls the function of the library below it."""
+        source = self.folder / "subprojects/casty/src"
+        copy_checkout(source.parent)
+        lower = {"observe": "core", "cluster": "observe", "ddata": "cluster", "http": "cluster"}
+        for part in LIBRARIES:
+            body = f"int {lower[part]}(); return {lower[part]}();" if part in lower else "return 0;"
+            write(source / f"{part}.cpp", f"namespace casty {{ int {part}() {{ {body} }} }}\n")
+        units = [f"unit {part} {part} none\n{part}.cpp\n" for part in LIBRARIES]
+        write(source / "sources.txt", "".join(units))
+
+    def test_a_shared_casty_installs_what_is_linked_and_is_usable_without_the_build(self):
+        self.copy_with_tiny_sources()
+        main = self.folder / "main.cpp"
+        write(main, "namespace casty { int http(); }\nint main() { return casty::http(); }\n")
+        self.configure(["http"], "--prefix=/opt/app", "--libdir=lib", "-Db_pch=false")
+
+        for name, options in {"all": [], "runtime": ["--tags=runtime"]}.items():
+            run(MESON, "install", "-C", self.build, "--destdir", self.folder / name, *options)
+        shutil.rmtree(self.build)
+
+        libdir, runtime = (self.folder / each / "opt/app/lib" for each in ("all", "runtime"))
+        linked = {f"casty-{each}" for each in LIBRARIES if each != "ddata"}
+        self.assertEqual({each.stem[len("lib") :] for each in libdir.glob("*.so")}, linked)
+        self.assertEqual({each.stem for each in libdir.glob("pkgconfig/*")}, linked)
+        self.assertIn(" -lcasty-http", (libdir / "pkgconfig/casty-http.pc").read_text())
+        self.assertTrue((libdir.parent / "include/casty/actor.hpp").is_file())
+        self.assertEqual(list(runtime.glob("*.so")), [])
+        program = self.folder / "program"
+        run("g++", main, "-o", program, f"-L{libdir}", "-lcasty-http", f"-Wl,-rpath,{runtime}")
+        run(program)
 
     def test_a_static_casty_compiles_what_is_linked_and_installs_only_on_request(self):
         self.configure(["observe"], "-Dcasty:default_library=static")
@@ -143,6 +184,14 @@ class FetchContent(Project):
             self.assertEqual(re.findall(r" -O\w", self.command_of(unit))[-1], level)
         own = set(re.findall(r" (-[fWO]\S*|--param)", self.command_of("main.cpp")))
         self.assertEqual(own, {"-O3"})
+
+    def test_a_static_core_links_libpq_and_a_shared_one_loads_it(self):
+        for is_shared in (False, True):
+            self.configure(["core"], "-DCASTY_POSTGRES=ON", f"-DBUILD_SHARED_LIBS={is_shared}")
+
+            commands = run("ninja", "-C", self.build, "-t", "commands", "app")
+            self.assertEqual("-DCASTY_LOADS_LIBPQ" in commands, is_shared)
+            self.assertEqual("libpq.so" in commands, not is_shared)
 
     def test_all_sources_are_compiled_and_the_options_leave_parts_out(self):
         self.configure(["ddata", "http"], "-DCASTY_CLI=ON", "-DCASTY_POSTGRES=ON",

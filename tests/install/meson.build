@@ -102,6 +102,30 @@ if shared and libcrypto.found() and libssl.found() and not sanitized
   )
   test('guest_plugin', python, args: [files('guest.py'), 'plugin', guest_host, guest_plugin], suite: 'install')
 endif
+if shared and has_cluster and libpq.found() and not sanitized
+  consumer_hello = executable(
+    'hello',
+    'consumer/hello.cpp',
+    dependencies: casty_core_dep,
+    override_options: unoptimized,
+  )
+  # The test links it in several ways.
+  libpq_user = static_library(
+    'pq_user',
+    'libpq_user.cpp',
+    cpp_args: casty_warnings,
+    dependencies: casty_cluster_dep,
+    override_options: unoptimized,
+  )
+  test(
+    'libpq',
+    python,
+    args: [files('libpq.py'), consumer_hello, libpq_user, core_lib, cpp.cmd_array()],
+    depends: cluster_lib,
+    suite: 'install',
+    timeout: 300,
+  )
+endif
 if not sanitized
   guest_flags = {
     'signals': [],

@@ -17,9 +17,10 @@ thread_local std::array<int, 16384> replies;
 }  // namespace
 
 extern "C" int ask_other_node(int reply) {
-  // The libraries of casty have the same thread-local variables, and may use those of the plugin.
-  (void)casty::wire::detail::archive_of_thread<casty::wire::output_archive>();
-  (void)casty::wire::detail::archive_of_thread<casty::wire::input_archive>();
+  // The codec uses thread-local archives.
+  casty::wire::byte_buffer bytes;
+  casty::wire::encode(bytes, reply);
+  reply = casty::wire::decode<int>(bytes.view());
   casty::clustered_actor_system server({.name = "plugin", .log = casty::log_level::error});
   casty::clustered_actor_system client({.name = "plugin", .log = casty::log_level::error});
   server.spawn(casty::behaviors::receive<Get>([reply](const Get& m) {

@@ -4,7 +4,7 @@
 usage: use.py WAY MESON SOURCE_ROOT BUILD_ROOT WORK_FOLDER COMPILER...
 
 wrap:       through a wrap with the git URL of SOURCE_ROOT, as a subproject that builds the libraries
-            and nothing else. It takes the last commit.
+            which the project links, and installs them with it. It takes the last commit.
 subproject: the same with the present files, and without the unity build, which hides missing
             includes in casty's sources.
 static:     static libraries without the program casty, found through pkg-config and CMake.
@@ -57,6 +57,8 @@ def as_subproject(meson, source_root, work, environment, is_cloned):
         run([meson, "subprojects", "download", "--sourcedir", work, "casty"])
     else:
         (subprojects / "casty").symlink_to(source_root)
+    for earlier in list(work.glob("build/subprojects/casty/src/libcasty-http.so*[0-9]")):
+        earlier.unlink()
     build(meson, work, environment, "build", f"-Dcasty:unity_build={str(is_cloned).lower()}")
     targets = json.loads(run([meson, "introspect", "--targets", work / "build"]))
     tests = json.loads(run([meson, "introspect", "--tests", work / "build"]))
@@ -64,7 +66,22 @@ def as_subproject(meson, source_root, work, environment, is_cloned):
     built = [name for name in built if not name.startswith("unit-")]
     if built != ["casty-cluster", "casty-core", "casty-ddata", "casty-http", "casty-observe", "data", "hello", "node"] or tests:
         sys.exit(f"as a subproject casty builds {built}, tests {[test['name'] for test in tests]}")
+    if unlinked := [each for each in (work / "build").rglob("libcasty-http.so*") if each.is_file()]:
+        sys.exit(f"as a subproject casty builds {unlinked}, which no program links")
+    check_installed_project(meson, work, environment)
     return environment
+
+
+def check_installed_project(meson, work, environment):
+    """Installs the project with its subproject, and runs the installed programs."""
+    staging = work / "staging"
+    shutil.rmtree(staging, ignore_errors=True)
+    run([meson, "install", "-C", work / "build", "--destdir", staging], **environment)
+    libdir = next(staging.rglob("libcasty-core.so")).parent
+    installed = sorted(each.stem for each in libdir.glob("libcasty-*.so") if each.is_file())
+    if installed != [f"libcasty-{part}" for part in ("cluster", "core", "ddata", "observe")]:
+        sys.exit(f"as a subproject casty installs {installed}")
+    check_programs(next(staging.rglob("bin")), work, {**environment, "LD_LIBRARY_PATH": str(libdir)})
 
 
 def as_static(meson, source_root, build_root, work, environment):

@@ -19,8 +19,10 @@
 // A weak reference is null unless the program has libpq. It also makes the linker export the
 // function from a program that contains a static libpq, where `dlsym` would not find it otherwise.
 // NOLINTNEXTLINE(bugprone-macro-parentheses): the argument is the name of a function
-#define CASTY_LIBPQ_WEAK(name) extern "C" [[gnu::weak]] decltype(name) name;
+#define CASTY_LIBPQ_WEAK(name) [[gnu::weak]] decltype(name) name;
+extern "C" {
 CASTY_LIBPQ_FUNCTIONS(CASTY_LIBPQ_WEAK)
+}
 #undef CASTY_LIBPQ_WEAK
 #endif
 
