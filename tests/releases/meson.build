@@ -15,6 +15,7 @@ protocol_samples = static_library(
   'protocol_samples',
   'protocol_5_samples.cpp',
   'protocol_6_samples.cpp',
+  'protocol_7_samples.cpp',
   'protocol_samples.cpp',
   kwargs: release_options,
 )
@@ -48,7 +49,8 @@ if is_variable('ledger')
 endif
 
 # record.py builds these with the libraries of a release. The targets serve editors and linters.
-foreach source : ['write_journal.cpp', 'write_node.cpp', 'write_protocol.cpp', 'write_values.cpp']
+foreach source : ['write_journal.cpp', 'write_lock.cpp', 'write_node.cpp', 'write_protocol.cpp',
+                  'write_values.cpp']
   executable(
     fs.stem(source),
     source,

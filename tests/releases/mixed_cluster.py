@@ -15,6 +15,7 @@ import threading
 import typing
 import urllib.request
 
+from hosted import Payments
 from release_build import HERE, run
 
 sys.path.append(str(HERE.parent / "support"))
@@ -54,6 +55,7 @@ class Setup(typing.NamedTuple):
     has_data: bool = True  # distributed data
     has_diaries: bool = False
     has_features: bool = False  # of feature_commands.hpp
+    has_hosted: bool = False  # the entities of hosted_commands.hpp
 
     def __str__(self):
         return f"{self.log}_{self.journal}"
@@ -97,6 +99,7 @@ class Node(Server):
         }
         command = [version.program, config, address if is_client else journal]
         command += [name for name, is_set in extras.items() if is_set]
+        command += ["hosted", version.name] if cluster.setup.has_hosted else []
         self.has_load = cluster.has_load and not is_client
         log = cluster.folder / f"{self.name}.log"
         super().__init__(command, log, cwd=self.folder, env=cluster.environment)
@@ -108,7 +111,7 @@ class Node(Server):
         check(reply == ["done"], f"node {self.name} has replied {reply} to '{line}'")
 
     def write(self, note):
-        """Writes a note to all accounts and objects. Returns whether all have acknowledged it."""
+        """Writes a note to all accounts, objects and wallets. Returns whether all acknowledge."""
         self.cluster.replies[note] = None
         self.cluster.replies[note] = balances = self.ask(f"deposit {note}")
         replies = [balances]
@@ -118,6 +121,8 @@ class Node(Server):
             token = max((int(each[1]) for each in earlier if is_acknowledged(each)), default=0)
             replies.append(self.ask(f"{name} add {note}"))
             additions[note] = {"earlier_token": token, "reply": replies[-1]}
+        if self.cluster.setup.has_hosted:
+            replies.append(self.cluster.payments.write(self, note))
         return all(map(is_acknowledged, replies))
 
     def write_rounds(self):
@@ -157,13 +162,15 @@ class Cluster:
         process = os.getpid()
         self.host = f"127.{200 + next(self.numbers)}.{process // 250 % 250}.{process % 250 + 1}"
         self.objects = OBJECTS if setup.has_data else ()
-        self.types_count = 2 + len(self.objects) + setup.has_diaries + 2 * setup.has_features
+        self.types_count = 2 + len(self.objects) + setup.has_diaries
+        self.types_count += 2 * setup.has_features + 2 * setup.has_hosted
         self.is_past = False  # for processes that start from now on, like the next line
         self.keys = {}  # of casty.toml
         self.nodes = {}
         self.clients = []
         self.replies = {}  # by note: a balance or an error for each account; None: no reply
         self.additions = {name: {} for name in self.objects}  # by note, see `Node.write`
+        self.payments = Payments()
         self.remembered = []
         self.postgres = self.etcd = None
 
@@ -210,8 +217,15 @@ class Cluster:
             keys["cluster.log.conninfo"] = self.postgres.conninfo
         if self.setup.log == "etcd":
             keys["cluster.log.endpoints"] = self.etcd.urls
+        if self.setup.has_hosted:
+            keys["cluster.storage"] = self.storage()
         lines = [f"{key} = {json.dumps(value)}\n" for key, value in keys.items()]
         return "".join(lines) + f"cluster.address_map = {{ {routes} }}\n"
+
+    def storage(self):
+        if self.setup.journal == "files":
+            return "sqlite:copies.sqlite"
+        return f"postgresql:///postgres?user=casty&host={self.postgres.folder.name}"
 
     def sql(self, text):
         return run(self.postgres.client("--set=ON_ERROR_STOP=1"), input=text).strip()
@@ -265,7 +279,7 @@ class Cluster:
         while self.clients:
             self.clients.pop().kill()
 
-    def wait_until(self, claim, condition):
+    def wait_until(self, claim, condition, timeout=TIMEOUT):
         def result():
             found = condition()
             if not found:
@@ -274,7 +288,7 @@ class Cluster:
                 self.check_logs()
             return found
 
-        return wait_until(claim, result, PAUSE)
+        return wait_until(claim, result, PAUSE, timeout)
 
     def command(self, *words, address=addresses[0]):
         """Runs `casty cluster`."""

@@ -2,7 +2,9 @@
 // It uses the API of release 94109b0, and the later additions where they exist. JOURNAL is a
 // connection string, or a SQLite file that is replicated. The extras `data`, `diaries` and
 // `features` enable their commands. `past` sets the wall clock back. With `client`, the process is
-// a client with only the command `features`, and JOURNAL is its seed.
+// a client with only the commands `features` and `hosted`, and JOURNAL is its seed. The last extras
+// may be `hosted RELEASE`, with the name of this build. All types then use the `storage` of the
+// node.
 //
 // It prints one line for each line on its standard input, and leaves the cluster at its end.
 //
@@ -15,6 +17,8 @@
 //   diaries VERB  uses each diary, see diary_commands.hpp
 //   features COMMAND [ID [TEXT]]
 //                 uses the features of dbd01e44, see feature_commands.hpp
+//   hosted COMMAND [WORD...]
+//                 uses the features of fe771399, see hosted_commands.hpp
 //   client SEED   reads an account through a new `cluster_client`; prints "done" or the error
 //   concurrent    turns on `concurrent_appends` in PostgreSQL
 #include <algorithm>
@@ -43,6 +47,10 @@
 #if __has_include("casty/cluster/client.hpp")
 #define CASTY_SINCE_DBD01E44
 #include "feature_commands.hpp"
+#endif
+#if __has_include("casty/persistence/entity.hpp")
+#define CASTY_SINCE_FE771399
+#include "hosted_commands.hpp"
 #endif
 
 namespace {
@@ -93,6 +101,34 @@ std::string use_features(bank::feature_commands& features, const std::string& li
 }
 #endif
 
+casty::journal journal_of([[maybe_unused]] casty::clustered_actor_system& node,
+                          const std::string& place, [[maybe_unused]] bool is_hosting) {
+#ifdef CASTY_SINCE_FE771399
+  if (is_hosting) {
+    return node.storage();
+  }
+#endif
+  return bank::open_journal(place);
+}
+
+// Prints the reply to each line of the input. `reply_to` gets all commands except `hosted`.
+template <class Reply>
+void serve([[maybe_unused]] casty::clustered_actor_system& system, const Reply& reply_to) {
+#ifdef CASTY_SINCE_FE771399
+  bank::hosted_commands hosted(system);
+#endif
+  for (std::string line; std::getline(std::cin, line);) {
+#ifdef CASTY_SINCE_FE771399
+    if (line.starts_with("hosted ")) {
+      std::istringstream words(line.substr(line.find(' ')));
+      std::cout << hosted.run(words) << '\n' << std::flush;
+      continue;
+    }
+#endif
+    std::cout << reply_to(line) << '\n' << std::flush;
+  }
+}
+
 casty::service_key<Service> services_key() { return casty::service_key<Service>("services"); }
 
 casty::behavior<Service> service(const std::string& name) {
@@ -112,7 +148,7 @@ class program {
       : node_(node),
         place_(place),
         has_features_(has(extras, "features")),
-        journal_(bank::open_journal(place)),
+        journal_(journal_of(node, place, has(extras, "hosted"))),
         accounts_(node.spawn(behaviors::sharded(
                                  [journal = journal_](const std::string& id) {
                                    return bank::account("accounts/" + id, journal);
@@ -142,6 +178,11 @@ class program {
           node.distributed({.name = "checkpointed", .journal = journal_, .num_shards = 1}));
     }
 #endif
+#ifdef CASTY_SINCE_FE771399
+    if (has(extras, "hosted")) {
+      bank::host_wallets(node, extras.back());
+    }
+#endif
 #ifdef CASTY_SINCE_DBD01E44
     if (has_features_) {
       const auto planner = [journal = journal_,
@@ -153,6 +194,8 @@ class program {
       const auto data =
           node.distributed({.name = "features", .journal = journal_, .num_shards = 2});
       features_.emplace(node, planners, data).project();
+    }
+    if (has_features_ || has(extras, "hosted")) {
       node.started();
     }
 #endif
@@ -279,15 +322,16 @@ std::string use_client(casty::client_options options, const std::string& seed) {
   return "done";
 }
 
-void run_client(casty::client_options options, const std::string& seed) {
+void run_client(casty::client_options options, const std::string& seed, bool has_features) {
   options.seed_nodes = {seed};
   options.start_timeout = deadline;
   casty::cluster_client client(options);
-  bank::feature_commands features(client, client.sharded(bank::planners).get(),
-                                  client.distributed("features").get());
-  for (std::string line; std::getline(std::cin, line);) {
-    std::cout << use_features(features, line) << '\n' << std::flush;
+  std::optional<bank::feature_commands> features;
+  if (has_features) {
+    features.emplace(client, client.sharded(bank::planners).get(),
+                     client.distributed("features").get());
   }
+  serve(client, [&](const std::string& line) { return use_features(features.value(), line); });
 }
 #endif
 
@@ -298,7 +342,7 @@ void run(const std::vector<std::string>& arguments) {
   config.cluster.client_secret = "only for clients";  // earlier releases refuse the key in a file
   clock_lag_ns = has(extras, "past") ? bank::clock_lag.count() : 0;
   if (has(extras, "client")) {
-    run_client(casty::client_options_of(config), arguments[1]);
+    run_client(casty::client_options_of(config), arguments[1], has(extras, "features"));
     return;
   }
 #endif
@@ -307,16 +351,15 @@ void run(const std::vector<std::string>& arguments) {
   casty::set_tracing(node, {.share = 1});  // nodes of 94109b0 must not get the traces
 #endif
   program commands(node, arguments[1], extras);
-  for (std::string line; std::getline(std::cin, line);) {
+  serve(node, [&](const std::string& line) {
 #ifdef CASTY_SINCE_DBD01E44
     if (line.starts_with("client ")) {
       const std::string seed = line.substr(line.find(' ') + 1);
-      std::cout << use_client(casty::client_options_of(config), seed) << '\n' << std::flush;
-      continue;
+      return use_client(casty::client_options_of(config), seed);
     }
 #endif
-    std::cout << commands.run(line) << '\n' << std::flush;
-  }
+    return commands.run(line);
+  });
 }
 
 }  // namespace

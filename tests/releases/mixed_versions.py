@@ -7,11 +7,13 @@ CASTY_SETUPS selects clusters by a regular expression for COMMIT/LOG_JOURNAL.
 """
 
 import functools
+import itertools
 import os
 import re
 import sys
 
 import features
+import hosted
 import level_max
 from mixed_cluster import Cluster, Setup, Version
 from processes import TIMEOUT, check, run_together
@@ -244,13 +246,59 @@ def use_features(cluster, earlier, current):
         cluster.keys["cluster.level_max"] = 7
         roll(current)
         check_level()
-        remove_key(cluster, earlier, current)
+        if earlier.name == "dbd01e44":  # later releases have the key
+            remove_key(cluster, earlier, current)
 
         # Only the current release has written the newest state of the log and the journals.
         cluster.kill_clients()
         cluster.is_past = False
         cluster.restart_all(earlier)
         features.harvest(cluster, used)
+        cluster.check_all()
+
+
+def check_watchers(cluster):
+    count = len(hosted.read(cluster.any_node(), hosted.WALLETS[0])["paid"])
+    for client in cluster.clients:
+        cluster.wait_until(f"client {client.name} sees {count} payments",
+                           lambda: int(hosted.ask(client, "watched")[0]) >= count)
+
+
+def use_hosted(cluster, earlier, current):
+    """A program with the features of 0.5 stays at level 8 without level_max, and rolls back."""
+    positions = itertools.count(1)
+
+    def use_local_file():
+        line = f"local {cluster.folder / 'local.sqlite'}"
+        hosted.expect(cluster.any_node(), line, str(next(positions)))
+
+    def harvest():
+        cluster.payments.harvest(cluster)
+        check_watchers(cluster)
+        use_local_file()
+        levels = {cluster.status(address)["required_level"] for address in cluster.addresses}
+        check(levels == {8}, f"the members require the levels {levels}")
+
+    # A rollback must also work with tables and files that the current release has created.
+    first, second = (earlier, current) if cluster.setup.log == "raft" else (current, earlier)
+    with cluster:
+        cluster.is_past = True
+        cluster.start_all(first)
+        for version in (earlier, current):
+            hosted.expect(cluster.start_client(version), f"watch {hosted.WALLETS[0]}", "done")
+        use_local_file()
+
+        for old, new in ((first, second), (second, first)):
+            cluster.payments.plant(cluster)
+            cluster.roll(old, new)
+            harvest()
+
+        # After a crash of all nodes, the other release has only the stored data.
+        cluster.payments.plant(cluster, "expiring")
+        cluster.kill_clients()
+        cluster.is_past = False
+        cluster.restart_all(second)
+        harvest()
         cluster.check_all()
 
 
@@ -283,6 +331,11 @@ def main():
                 cluster = Cluster(setup._replace(has_features=True), casty, programs)
                 case = functools.partial(use_features, cluster, *versions)
                 cases[f"{commit}/{setup}/features"] = case
+            if release.has_hosted:
+                hosting = setup._replace(has_data=False, has_hosted=True)
+                cluster = Cluster(hosting, casty, programs, has_load=True)
+                case = functools.partial(use_hosted, cluster, *versions)
+                cases[f"{commit}/{setup}/hosted"] = case
             if (commit, setup.log) == ("49a5c924", "raft"):
                 cluster = Cluster(setup._replace(has_data=False, has_diaries=True), casty, programs)
                 case = functools.partial(use_messages, cluster, *versions)

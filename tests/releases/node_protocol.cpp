@@ -1,5 +1,6 @@
 // Compares the node protocol with the bytes that earlier releases have written. No test writes
 // these files, so a failure here means that nodes of such a release cannot join the current ones.
+#include <array>
 #include <cstddef>
 #include <fstream>
 #include <optional>
@@ -37,6 +38,7 @@ static_assert(net::version_min == 4);
 constexpr const char* version_4 = "tests/releases/94109b0/node_protocol_4.txt";
 constexpr const char* version_5 = "tests/releases/49a5c924/node_protocol_5.txt";
 constexpr const char* version_6 = "tests/releases/dbd01e44/node_protocol_6.txt";
+constexpr const char* version_7 = "tests/releases/fe771399/node_protocol_7.txt";
 
 // The frozen samples whose names begin with `prefix`.
 releases::samples frozen(std::string_view prefix, const char* path = version_4) {
@@ -154,21 +156,23 @@ TEST_CASE("releases/node_protocol: snapshots of the cluster state are decoded an
 }
 
 TEST_CASE("releases/node_protocol: an acceptor replies to a frozen dialer with the frozen frames") {
-  int version = 0;
+  std::size_t version = 0;
   std::string prefix = "handshake/";
   net::node_identity dialing{"a:1", 0x0A0A};
   net::lane lane = net::lane::bulk;
   SUBCASE("version 4") { version = 4; }
   SUBCASE("version 5") { version = 5; }
   SUBCASE("version 6") { version = 6; }
-  SUBCASE("a client of version 6") {
-    version = 6;
+  SUBCASE("version 7") { version = 7; }
+  SUBCASE("a client") {
+    SUBCASE("of version 6") { version = 6; }
+    SUBCASE("of version 7") { version = 7; }
     prefix = "handshake/client_";
     dialing = {"c.client:0", 0x0C0C};
     lane = net::lane::control;
   }
   const releases::samples frames =
-      frozen(prefix, version == 4 ? version_4 : (version == 5 ? version_5 : version_6));
+      frozen(prefix, std::array{version_4, version_5, version_6, version_7}.at(version - 4));
   net::frame_reader dialer;
   dialer.feed(bytes_of(frames.at(prefix + "hello") + frames.at(prefix + "proof")));
   net::acceptor acceptor(releases::credentials_with_clients(), releases::acceptor_nonce);
@@ -270,9 +274,8 @@ TEST_CASE("releases/node_protocol: the golden files of version 5 equal their fro
   CHECK(text_of("ddata/golden/format_1.txt") == data);
 }
 
-TEST_CASE("releases/node_protocol: each sample of version 6 is encoded to its frozen bytes") {
-  releases::samples expected = frozen("", version_6);
-  releases::samples actual = releases::protocol_6_samples();
+void check_additions(releases::samples actual, const char* path) {
+  releases::samples expected = frozen("", path);
   const auto is_handshake = [](const auto& each) { return each.first.starts_with("handshake/"); };
   std::erase_if(expected, is_handshake);
   std::erase_if(actual, is_handshake);
@@ -282,6 +285,14 @@ TEST_CASE("releases/node_protocol: each sample of version 6 is encoded to its fr
     const std::size_t size = name.starts_with("record/") ? bytes.size() : std::string::npos;
     check_bytes(name, bytes_of(actual[name].substr(0, size)), bytes);
   }
+}
+
+TEST_CASE("releases/node_protocol: each sample of version 6 is encoded to its frozen bytes") {
+  check_additions(releases::protocol_6_samples(), version_6);
+}
+
+TEST_CASE("releases/node_protocol: each sample of version 7 is encoded to its frozen bytes") {
+  check_additions(releases::protocol_7_samples(), version_7);
 }
 
 TEST_CASE("releases/node_protocol: the record of a damaged store begins with that of version 6") {

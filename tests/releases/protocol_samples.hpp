@@ -19,6 +19,8 @@ using samples = std::map<std::string, std::string>;
 [[nodiscard]] samples protocol_5_samples();
 /// The additions of version 6 and of level 7, in node_protocol_6.txt.
 [[nodiscard]] samples protocol_6_samples();
+/// The additions of version 7 and of level 8, in node_protocol_7.txt.
+[[nodiscard]] samples protocol_7_samples();
 
 /// The side that accepts the connection in the samples "handshake/...".
 inline const casty::net::node_credentials& acceptor_credentials() {

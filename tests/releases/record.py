@@ -3,8 +3,8 @@
 
 usage: record.py COMMIT FOLDER_OF_POSTGRES_PROGRAMS PART...
 
-The parts are journal, values, node, clusters, protocol, reference, signatures, ledger and
-ledger_nodes. Existing files are never replaced.
+The parts are journal, values, node, clusters, protocol, reference, signatures, schema_lock, ledger
+and ledger_nodes. Existing files are never replaced.
 """
 
 import contextlib
@@ -61,17 +61,15 @@ def clusters(release, programs, folder):
     version = Version(release.commit, release.mixed_node(), release.build)
     release.compile("tools/casty/casty:executable")
     for setup in stored_clusters.SETUPS:
-        setup = setup._replace(has_features=release.has_features)
+        setup = setup._replace(has_features=release.has_features, has_hosted=release.has_hosted)
         with Cluster(setup, release.build / "tools/casty/casty", programs) as cluster:
             stored_clusters.record(cluster, version, folder / str(setup))
 
 
 def protocol(release, programs, folder):
-    samples = ["protocol_samples.cpp", "protocol_5_samples.cpp", "protocol_6_samples.cpp"]
+    samples = ["protocol_samples.cpp", *(f"protocol_{each}_samples.cpp" for each in (5, 6, 7))]
     writer = release.program(["write_protocol.cpp", *samples], CLUSTER)
-    (folder / "node_protocol_6.txt").write_text(run([writer]))
-    for name in ("format_1_feed.txt", "format_1_terms.txt"):
-        shutil.copy(release.source / "tests/ddata/golden" / name, folder / f"data_{name}")
+    (folder / "node_protocol_7.txt").write_text(run([writer]))
 
 
 def reference(release, programs, folder):
@@ -81,6 +79,10 @@ def reference(release, programs, folder):
 def signatures(release, programs, folder):
     lines = signatures_in(release.source / "include")
     (folder / "signatures.txt").write_text("\n".join(lines) + "\n")
+
+
+def schema_lock(release, programs, folder):
+    run([release.program(["write_lock.cpp"], CLUSTER), "--write", folder / "schema.lock"])
 
 
 def settle(release, files, *options):
@@ -105,7 +107,8 @@ def ledger_nodes(release, programs, folder):
 
 def main():
     writers = (
-        journal, values, node, clusters, protocol, reference, signatures, ledger, ledger_nodes,
+        journal, values, node, clusters, protocol, reference, signatures, schema_lock, ledger,
+        ledger_nodes,
     )
     parts = {each.__name__: each for each in writers}
     if len(sys.argv) < 4 or not set(sys.argv[3:]) <= set(parts):

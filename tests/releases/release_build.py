@@ -59,6 +59,7 @@ class Release:
         self.meson = list(meson)
         self.has_data = commit not in ("1bf866f", "94109b0")  # also replicas, and stores of the log
         self.has_features = self.has_data and commit != "49a5c924"  # see feature_commands.hpp
+        self.has_hosted = self.has_features and commit != "dbd01e44"  # see hosted_commands.hpp
         is_cached = self.has_data and [os.path.basename(each) for each in compiler] == CACHED
         self.options = OPTIONS + (TESTED_OPTIONS if is_cached else [])
         identity = run([*compiler, "--version"]) + shlex.join([*compiler, *self.options])

@@ -9,6 +9,7 @@ import json
 import sys
 
 import features
+from hosted import Payments
 from mixed_cluster import Cluster, Etcd, Setup, Version
 from processes import check, run_together
 from release_build import HERE
@@ -38,6 +39,8 @@ def fill(cluster, version):
     write_on_each_node(cluster, "c")
     for name in cluster.objects:
         cluster.any_node().run(f"{name} occupy")
+    if cluster.setup.has_hosted:
+        cluster.payments.plant(cluster, "expiring")
     if cluster.setup.has_features:
         features.plant(cluster)
         features.export_archive(cluster, cluster.folder / "cluster.archive")
@@ -64,6 +67,8 @@ def record(cluster, version, folder):
         "additions": cluster.additions,
         "has_features": cluster.setup.has_features,
     }
+    if cluster.setup.has_hosted:
+        history["payments"] = vars(cluster.payments)
     (folder / "history.json").write_text(json.dumps(history) + "\n")
     if cluster.setup.journal == "files":
         pack(cluster.folder, "node-?/**/*", folder / "nodes.tar.xz")
@@ -92,11 +97,14 @@ def history_in(folder):
 
 
 def cluster_with(history, setup, casty, programs):
-    setup = setup._replace(has_features=history.get("has_features", False))
+    setup = setup._replace(
+        has_features=history.get("has_features", False), has_hosted="payments" in history
+    )
     cluster = Cluster(setup, casty, programs)
     cluster.remembered = history["remembered"]
     cluster.replies = history["replies"]
     cluster.additions = history["additions"]
+    cluster.payments = Payments(**history.get("payments", {}))
     return cluster
 
 
@@ -108,6 +116,8 @@ def import_from(folder, cluster, version):
 
         write_on_each_node(cluster, "new")
         features.harvest(cluster, [], has_offsets=False)
+        if cluster.setup.has_hosted:
+            cluster.payments.harvest(cluster)
         cluster.check_all()
 
 
@@ -136,7 +146,10 @@ def continue_from(folder, cluster, version, keeps_log):
             features.expect(cluster.start_client(version), "use by-client")
             features.harvest(cluster, ["by-member", "by-client"])
             level = cluster.status()["required_level"]
-            check(level == 7, f"the cluster requires level {level}")
+            expected = 8 if cluster.setup.has_hosted else 7
+            check(level == expected, f"the cluster requires level {level}")
+        if cluster.setup.has_hosted:
+            cluster.payments.harvest(cluster)
         cluster.check_all()
         if cluster.postgres:
             layout, claims = cluster.sql("SELECT version FROM casty.layout"), cluster.sql(CLAIMS)

@@ -23,6 +23,7 @@
 #include "support/folder.hpp"
 #include "support/source_path.hpp"
 #include "testkit/blocking_journal.hpp"
+#include "wallet.hpp"
 
 #ifdef CASTY_POSTGRES_BIN
 #include <libpq-fe.h>
@@ -226,14 +227,51 @@ TEST_CASE("releases/stored_data: log records and checkpoints restore each kind o
 }
 #endif
 
-TEST_CASE("releases/stored_data: the references of 49a5c924 and dbd01e44 load") {
-  for (const std::string release : {"49a5c924", "dbd01e44"}) {
+TEST_CASE("releases/stored_data: the references since 49a5c924 load") {
+  for (const std::string release : {"49a5c924", "dbd01e44", "fe771399"}) {
     const casty::configuration loaded =
         casty::load_config(support::source_path("tests/releases/" + release + "/reference.toml"));
 
     CHECK(loaded.warnings.empty());
     CHECK(loaded.defaults.dispatcher == casty::dispatcher::shared);
   }
+}
+
+std::string file_of_0_5(const std::string& name) {
+  return support::folder::text_of(support::source_path("tests/releases/fe771399/" + name));
+}
+
+std::string replaced(std::string text, const std::string& from, const std::string& to) {
+  REQUIRE(text.find(from) != std::string::npos);
+  for (auto at = text.find(from); at != std::string::npos; at = text.find(from, at + to.size())) {
+    text.replace(at, from.size(), to);
+  }
+  return text;
+}
+
+TEST_CASE("releases/stored_data: the checksums of fe771399 reveal a changed event") {
+  const support::folder folder;
+  std::ofstream(folder.file("journal"), std::ios::binary)
+      << replaced(file_of_0_5("journal.sqlite"), "a11", "x11");
+
+  blocking_journal journal(bank::open_journal(folder.file("journal")));
+
+  CHECK(journal.load("alice", 8).status.failure == casty::errc::corrupt);
+  CHECK(journal.load("bob", 0).events.size() == 2);
+}
+
+TEST_CASE("releases/stored_data: the schema lock of fe771399 fits, and its names count") {
+  namespace wire = casty::wire;
+  const auto worst_verdict = [](const std::string& lock) {
+    const auto findings = wire::check_lock<bank::SentByWallets, bank::StoredByWallets>(lock);
+    REQUIRE_FALSE(findings.empty());
+    return std::ranges::max(findings, {}, &wire::lock_finding::verdict).verdict;
+  };
+  const std::string lock = file_of_0_5("schema.lock");
+  const std::string swapped = replaced(lock, "note call_key", "call_key note");
+
+  CHECK(worst_verdict(lock) == wire::compatibility::same);
+  CHECK(worst_verdict(swapped) == wire::compatibility::broken);
 }
 
 TEST_CASE("releases/stored_data: records of exactly_once requests are read and written again") {
