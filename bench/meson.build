@@ -106,12 +106,29 @@ if is_variable('casty_cluster_dep')
   )
 endif
 
+# Savina needs only local actors. Calls into a static runtime are faster, so its figures are valid for
+# a shared casty-core only if the runtime is a shared library, too.
+savina_runtime = casty_runtime_dep
+if get_option('default_library') != 'static'
+  savina_runtime = declare_dependency(
+    include_directories: public,
+    link_with: shared_library(
+      'savina_runtime',
+      dependencies: casty_runtime_dep,
+      link_language: 'cpp',
+      link_args: library_link_args,
+      link_depends: '../src/exports.map',
+    ),
+    dependencies: public_dependencies,
+  )
+endif
+
 bench_executables = []
 foreach program : bench_programs + node_programs
   name = program.split('/')[1].split('.')[0]
   # A program links only the libraries that it uses, so that bench/run builds no others.
   if program.startswith('savina/')
-    linked = casty_runtime_dep
+    linked = savina_runtime
   elif program in node_programs
     linked = [cluster_dep, name == 'entities' ? casty_ddata_dep : []]
   else
