@@ -56,11 +56,20 @@ foreach file : ['index.html', 'icon.svg', 'page.css', 'page.js', 'parts.js', 'vi
 endforeach
 configure_file(input: 'observe/page/page_files.hpp.in', output: '@BASENAME@', configuration: page_files)
 
+# A shared casty-core opens libpq at the first connection: see decision 104.
+libpq_needs = [libpq]
+libpq_defines = []
+if shared and libpq.found()
+  libpq_needs = [libpq.partial_dependency(compile_args: true, includes: true), dependency('dl')]
+  libpq_folder = libpq.get_variable(pkgconfig: 'libdir', default_value: '')
+  libpq_defines = ['-DCASTY_LOADS_LIBPQ', '-DCASTY_LIBPQ_FOLDER="@0@"'.format(libpq_folder)]
+endif
+
 # Each library uses the one before it, but http uses cluster. `needs` are dependencies that its users do not include.
 libraries = {
   'core': {
     'description': 'Actors whose protocols the compiler checks',
-    'needs': [libpq, spdlog, sqlite, tomlplusplus],
+    'needs': libpq_needs + [spdlog, sqlite, tomlplusplus],
     'defines': '-DCASTY_VERSION="@0@"'.format(meson.project_version()),
   },
   'observe': {
@@ -138,6 +147,7 @@ foreach name : ['core', 'observe'] + (has_cluster ? ['cluster', 'ddata', 'http']
         symbol_args,
         described['level'] == 'full' ? inlining_args : [],
         settings.get('defines', []),
+        unit == 'persistence' ? libpq_defines : [],
       ],
       include_directories: [public, private],
       dependencies: [public_dependencies, settings.get('needs', [])],

@@ -22,6 +22,7 @@ void connect_for(const std::string& use, const std::string& conninfo) try {
   casty::cluster_options options{.log = casty::log_level::error};
   if (use == "storage") {
     options.storage = conninfo;
+    options.required_quorum = 2;  // no second node comes
     (void)casty::clustered_actor_system(options).storage();
   } else if (use == "log") {
     options.agreed_log = {.engine = casty::agreed_log_engine::postgres, .conninfo = conninfo};

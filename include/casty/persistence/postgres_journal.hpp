@@ -60,7 +60,8 @@ struct postgres_options {
 ///                  it. With bad_argument if `options.timeout` is not positive, if libpq cannot
 ///                  parse `conninfo`, or if `options.exclusive` meets a pooler in transaction mode.
 ///                  Errors do not repeat passwords. `std::system_error` if a thread cannot be
-///                  created.
+///                  created. A shared casty-core loads libpq in the first call, and throws
+///                  bad_argument if libpq is missing or too old.
 [[nodiscard]] journal postgres_journal(const std::string& conninfo,
                                        const postgres_options& options = {});
 

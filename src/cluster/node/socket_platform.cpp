@@ -9,6 +9,7 @@
 
 #include "cluster/node/store_options.hpp"
 #include "consensus/threaded_store.hpp"
+#include "persistence/postgres/open_journal.hpp"
 
 namespace casty::cluster {
 
@@ -69,6 +70,12 @@ socket_platform::socket_platform(const logger& log, const cluster_options& optio
       listens_at_(listens ? bind(tcp_, options) : std::string()),
       poll_pause_max_(poll_pause_max(options.required_quorum)),
       tls_(tls_over(tcp_, log, options)) {
+#ifdef CASTY_HAS_POSTGRES
+  // The storage is opened only after the wait for `required_quorum`.
+  if (options.storage.starts_with("postgres")) {
+    postgres::require_libpq();
+  }
+#endif
   if (std::unique_ptr<consensus::store_client> client = connect_to_store(options)) {
     store_ = std::make_unique<consensus::threaded_store>(std::move(client), tcp_);
   }
