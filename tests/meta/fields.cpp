@@ -72,6 +72,18 @@ static_assert(!meta::has_base_class<Two> && !meta::has_base_class<Braced>);
 static_assert(!meta::has_base_class<GreedyFirst> && !meta::has_base_class<GreedyNested>);
 static_assert(meta::has_base_class<WithBase> && meta::has_base_class<WithEmptyBase>);
 
+TEST_CASE("meta/fields: field_at works on both sides of the size at which Boost.PFR takes over") {
+  struct Twelve {
+    int a, b, c, d, e, f, g, h, i, j, k, last;
+  } twelve{};
+  struct Thirteen {
+    int a, b, c, d, e, f, g, h, i, j, k, l, last;
+  } thirteen{};
+
+  CHECK(&meta::field_at<11>(twelve) == &twelve.last);
+  CHECK(&meta::field_at<12>(thirteen) == &thirteen.last);
+}
+
 TEST_CASE("meta/fields: field_at refers to the field") {
   Two both{1, "one"};
 

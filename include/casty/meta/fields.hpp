@@ -24,23 +24,84 @@ constexpr auto tie_fields(Aggregate& aggregate) noexcept {
   return boost::pfr::detail::tie_as_tuple(aggregate, count{});
 }
 
+namespace detail {
+
+// Calls `use` with all fields at once. Boost.PFR instantiates five functions for each field, so
+// structs of the usual sizes are bound without it.
+template <unsigned Count>
+struct binder {
+  template <class Aggregate, class Use>
+  static constexpr decltype(auto) apply(Aggregate& whole, const Use& use) {
+    return [&]<std::size_t... Positions>(std::index_sequence<Positions...>) -> decltype(auto) {
+      [[maybe_unused]] const auto tied = meta::tie_fields(whole);
+      return use(boost::pfr::detail::sequence_tuple::get<Positions>(tied)...);
+    }(std::make_index_sequence<Count>{});
+  }
+};
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"  // of the user's fields
+#define CASTY_BINDER(COUNT, ...)                                              \
+  template <>                                                                 \
+  struct binder<COUNT> {                                                      \
+    template <class Aggregate, class Use>                                     \
+    static constexpr decltype(auto) apply(Aggregate& whole, const Use& use) { \
+      auto& [__VA_ARGS__] = whole;                                            \
+      return use(__VA_ARGS__);                                                \
+    }                                                                         \
+  };
+CASTY_BINDER(1, f1_)
+CASTY_BINDER(2, f1_, f2_)
+CASTY_BINDER(3, f1_, f2_, f3_)
+CASTY_BINDER(4, f1_, f2_, f3_, f4_)
+CASTY_BINDER(5, f1_, f2_, f3_, f4_, f5_)
+CASTY_BINDER(6, f1_, f2_, f3_, f4_, f5_, f6_)
+CASTY_BINDER(7, f1_, f2_, f3_, f4_, f5_, f6_, f7_)
+CASTY_BINDER(8, f1_, f2_, f3_, f4_, f5_, f6_, f7_, f8_)
+CASTY_BINDER(9, f1_, f2_, f3_, f4_, f5_, f6_, f7_, f8_, f9_)
+CASTY_BINDER(10, f1_, f2_, f3_, f4_, f5_, f6_, f7_, f8_, f9_, f10_)
+CASTY_BINDER(11, f1_, f2_, f3_, f4_, f5_, f6_, f7_, f8_, f9_, f10_, f11_)
+CASTY_BINDER(12, f1_, f2_, f3_, f4_, f5_, f6_, f7_, f8_, f9_, f10_, f11_, f12_)
+#undef CASTY_BINDER
+#pragma GCC diagnostic pop
+
+template <class Aggregate>
+using binder_of = binder<initializer_count<std::remove_cv_t<Aggregate>>>;
+
+// Returns the field after the positions `Before`.
+template <std::size_t>
+using skipped = const volatile void*;
+template <class Before>
+struct picker;
+template <std::size_t... Before>
+struct picker<std::index_sequence<Before...>> {
+  template <class Field>
+  static constexpr Field& pick(skipped<Before>..., Field* field, ...) noexcept {
+    return *field;
+  }
+  template <class... Fields>
+  constexpr auto& operator()(Fields&... fields) const noexcept {
+    return pick(__builtin_addressof(fields)...);
+  }
+};
+
+// Returns the types of the fields.
+struct lister {
+  template <class... Fields>
+  constexpr type_list<Fields...> operator()(Fields&...) const noexcept {
+    return {};
+  }
+};
+
+}  // namespace detail
+
 /// The field at `Position`, counted from 0.
 template <std::size_t Position, class Aggregate>
 constexpr auto& field_at(Aggregate& aggregate) noexcept {
-  const auto fields = meta::tie_fields(aggregate);
-  return boost::pfr::detail::sequence_tuple::get<Position>(fields);
+  return detail::binder_of<Aggregate>::apply(aggregate,
+                                             detail::picker<std::make_index_sequence<Position>>{});
 }
 
 namespace detail {
-
-template <class Aggregate, class Positions>
-struct fields_of;
-
-template <class Aggregate, std::size_t... Positions>
-struct fields_of<Aggregate, std::index_sequence<Positions...>> {
-  using type = type_list<
-      std::remove_reference_t<decltype(meta::field_at<Positions>(std::declval<Aggregate&>()))>...>;
-};
 
 template <class Aggregate>
 struct fields_or_none {
@@ -49,8 +110,9 @@ struct fields_or_none {
 
 template <class Aggregate>
   requires std::is_aggregate_v<Aggregate>
-struct fields_or_none<Aggregate>
-    : fields_of<Aggregate, std::make_index_sequence<initializer_count<Aggregate>>> {};
+struct fields_or_none<Aggregate> {
+  using type = decltype(binder_of<Aggregate>::apply(std::declval<Aggregate&>(), lister{}));
+};
 
 // Initializes a base class of `Derived`, but no field.
 template <class Derived>

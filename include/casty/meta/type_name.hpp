@@ -9,28 +9,30 @@ namespace casty::meta {
 namespace detail {
 
 template <class Type>
+constexpr std::string_view signature() noexcept {
+  return {__PRETTY_FUNCTION__, sizeof(__PRETTY_FUNCTION__) - 1};
+}
+// The text around the name is the same for all types, so it is searched once.
+inline constexpr std::size_t name_start = signature<double>().find("double");
+inline constexpr std::size_t around_name = signature<double>().size() - (sizeof("double") - 1);
+
+template <class Type>
 constexpr std::string_view pretty() noexcept {
-#if defined(__clang__)
-  std::string_view text = __PRETTY_FUNCTION__;
-  text.remove_prefix(text.find("Type = ") + 7);
-  return text.substr(0, text.rfind(']'));
-#else
-  std::string_view text = __PRETTY_FUNCTION__;
-  text.remove_prefix(text.find("Type = ") + 7);
-  return text.substr(0, text.find("; std::string_view"));
-#endif
+  return {signature<Type>().data() + name_start, signature<Type>().size() - around_name};
 }
 
 // Returns the part after the last "::" outside of template arguments.
 constexpr std::string_view unqualified(std::string_view name) noexcept {
   std::size_t start = 0;
   int depth = 0;
-  for (std::size_t at = 0; at < name.size(); ++at) {
-    if (name[at] == '<' || name[at] == '(')
+  const char* const text = name.data();
+  for (std::size_t at = 0, size = name.size(); at < size; ++at) {
+    const char letter = text[at];
+    if (letter == '<' || letter == '(')
       ++depth;
-    if (name[at] == '>' || name[at] == ')')
+    if (letter == '>' || letter == ')')
       --depth;
-    if (depth == 0 && name[at] == ':')
+    if (depth == 0 && letter == ':')
       start = at + 1;
   }
   return name.substr(start);

@@ -75,18 +75,17 @@ struct declared {
 // Removes unnamed namespaces, which compilers spell differently.
 constexpr declared without_anonymous(std::string_view pretty) noexcept {
   declared name;
-  while (!pretty.empty() && name.length < declared::length_max) {
-    bool skipped = false;
-    for (const std::string_view unnamed : {"{anonymous}::", "(anonymous namespace)::"}) {
-      if (pretty.starts_with(unnamed)) {
-        pretty.remove_prefix(unnamed.size());
-        skipped = true;
+  // Plain pointers: the compiler interprets each call of a member of `std::string_view`.
+  const char* const end = pretty.data() + pretty.size();
+  for (const char* at = pretty.data(); at != end && name.length < declared::length_max;) {
+    if (*at == '{' || *at == '(') {
+      const std::string_view unnamed = *at == '{' ? "{anonymous}::" : "(anonymous namespace)::";
+      if (std::string_view(at, static_cast<std::size_t>(end - at)).starts_with(unnamed)) {
+        at += unnamed.size();
+        continue;
       }
     }
-    if (!skipped) {
-      name.text[name.length++] = pretty.front();
-      pretty.remove_prefix(1);
-    }
+    name.text[name.length++] = *at++;
   }
   return name;
 }
@@ -96,7 +95,12 @@ inline constexpr declared declared_name = detail::without_anonymous(meta::detail
 
 // False for templates and for types local to a function, whose names depend on the compiler.
 constexpr bool is_the_same_everywhere(std::string_view name) noexcept {
-  return name.find_first_of("<({ ") == std::string_view::npos && !name.empty();
+  for (const char letter : name) {
+    if (letter == '<' || letter == '(' || letter == '{' || letter == ' ') {
+      return false;
+    }
+  }
+  return !name.empty();
 }
 
 // True if `Type` has a portable name, by its declaration or by its `casty::schema`.

@@ -108,7 +108,12 @@ static_assert(last_word(spelled<spelling_probe, address_of_field<spelling_probe,
 
 /// A name without its namespaces, also without those that are written with dots.
 constexpr std::string_view short_name(std::string_view name) noexcept {
-  return name.substr(name.substr(0, name.find('<')).find_last_of(":.") + 1);
+  const char* const text = name.data();
+  std::size_t first = 0;
+  for (std::size_t at = 0, size = name.size(); at < size && text[at] != '<'; ++at) {
+    first = text[at] == ':' || text[at] == '.' ? at + 1 : first;
+  }
+  return {text + first, name.size() - first};
 }
 
 template <class Type>
