@@ -141,9 +141,11 @@ std::optional<response> dispatcher::send(const admitted_request& request, std::s
       const auto count = static_cast<std::uint32_t>(shards->size());
       call.route.shard = (*shards)[detail::shard_number(request.id, count)];
     }
-    auto& fields = wire::detail::archive_of_thread<wire::input_archive>();
-    const wire::detail::outer_value outer(fields);
-    fields.begin(std::as_bytes(std::span(bytes)));
+    static constexpr wire::detail::value_kind kind{"the body of a request"};
+    wire::detail::value_reading reading(kind, std::as_bytes(std::span(bytes)),
+                                        wire::missing_fields::refused, wire::detail::origin::peer,
+                                        nullptr, nullptr);
+    wire::input_archive& fields = reading.archive();
     (to.options.is_event_sourced ? to.typed.ask_once : to.typed.ask_plainly)(fields, call);
     return std::nullopt;
   } catch (const json_error& mistake) {

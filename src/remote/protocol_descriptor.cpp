@@ -48,6 +48,18 @@ static Known& require(Known* known) {
 ref_resolver& checked(ref_resolver* known) { return require(known); }
 message_writer& checked(message_writer* known) { return require(known); }
 
+void end_message_with(message_writer& to, const value_kind& kind, value_writer write,
+                      const void* value) {
+  try {
+    write_value({.to = &to.bytes(), .message = &to, .plan = to.plan()}, kind, write, value);
+  } catch (...) {
+    to.end();
+    to.refs().drop_message(to.bytes().view(), code_of_caught());
+    throw;
+  }
+  to.end();
+}
+
 reply_kind read_reply_kind(byte_reader& from) {
   const auto kind = from.read_number<std::uint8_t>();
   if (kind > static_cast<std::uint8_t>(reply_kind::actor)) {

@@ -6,18 +6,20 @@
 
 namespace casty::wire::detail {
 
-void throw_not_encoded(std::string_view type, const char* reason) {
-  throw error(errc::bad_argument, std::string(type) + " cannot be encoded: " + reason);
+stored_plan::stored_plan(const type_label& stored, const type_label& local, bool* has_skipped) {
+  if (stored.description == local.description) [[likely]] {
+    return;
+  }
+  missing = missing_fields::defaulted;
+  if (!extends(local.description, stored.description)) {
+    fields = plan_for_stored(local.description, stored.description, has_skipped);
+    if (fields == nullptr) {
+      throw_unreadable(stored, local);
+    }
+  }
 }
 
-void throw_corrupt(std::string_view type, const char* reason) {
-  throw error(errc::corrupt, std::string(type) + ": " + reason);
-}
-
-void throw_left_over(std::string_view type, std::size_t position, std::size_t left) {
-  throw error(errc::corrupt, std::string(type) + " ends at byte " + std::to_string(position) +
-                                 ", " + std::to_string(left) + " more bytes follow");
-}
+stored_plan::~stored_plan() = default;
 
 void throw_unreadable(const type_label& stored, const type_label& expected) {
   if (stored.version > expected.version) {

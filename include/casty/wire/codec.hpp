@@ -15,6 +15,7 @@
 #include "casty/wire/bytes.hpp"
 #include "casty/wire/description.hpp"
 #include "casty/wire/detail/spelling.hpp"
+#include "casty/wire/detail/whole_value.hpp"
 #include "casty/wire/maker.hpp"
 #include "casty/wire/schema.hpp"
 #include "casty/wire/serializable.hpp"
@@ -34,9 +35,6 @@ namespace detail {
 template <class Type>
 concept bears_a_name = derived_layout<Type> || (std::is_class_v<Type> && !shaped<Type>);
 
-[[noreturn]] void throw_not_encoded(std::string_view type, const char* reason);
-[[noreturn]] void throw_corrupt(std::string_view type, const char* reason);
-[[noreturn]] void throw_left_over(std::string_view type, std::size_t position, std::size_t left);
 [[noreturn]] void throw_unreadable(const type_label& stored, const type_label& expected);
 
 // The title of numbers and containers is their description, because they have no name.
@@ -45,85 +43,49 @@ inline constexpr std::string_view label_name_of = description_of<Type>;
 template <bears_a_name Type>
 inline constexpr std::string_view label_name_of<Type> = name_of<Type>;
 
-template <class Archive>
-[[nodiscard]] Archive& archive_of_thread() {
-  thread_local Archive archive;
-  return archive;
-}
-
-// Descriptions mark types with serialization functions of their own with `*`.
+// True if `Type` is or contains a type with serialization functions of its own.
 template <class Type>
 inline constexpr bool has_own_functions = true;
 template <sendable Type>
-inline constexpr bool has_own_functions<Type> =
-    description_of<Type>.find('*') != std::string_view::npos;
+inline constexpr bool has_own_functions<Type> = measured<Type>.has_own_functions;
 
-// Returns an archive, or a reference to the one of this thread. cereal's part of an archive has
-// several containers, whose construction takes longer than the encoding of a small message. Only
-// serialization functions of a type's own use them.
-template <class Archive, class Type>
-[[nodiscard]] decltype(auto) archive_for() {
-  if constexpr (has_own_functions<Type>) {
-    return Archive();
-  } else {
-    return detail::archive_of_thread<Archive>();
-  }
-}
+template <class Type>
+inline constexpr value_kind kind_of_value{label_name_of<Type>, has_own_functions<Type>};
 
-// Hash functions and comparisons may use the codec while a table is written or read. Then the outer
-// value continues at its saved position.
-template <class Archive>
-class outer_value {
- public:
-  explicit outer_value(Archive& archive) noexcept : archive_(archive), value_(archive.value()) {}
-  outer_value(const outer_value&) = delete;
-  outer_value& operator=(const outer_value&) = delete;
-  ~outer_value() { archive_.value() = value_; }
-
- private:
-  Archive& archive_;
-  typename Archive::value_state value_;
+// A layer above may specialize `writer` and `maker` for its messages.
+template <class Type>
+struct writer {
+  static void write(output_archive& to, const void* value) { to(*static_cast<const Type*>(value)); }
 };
-
-enum class origin : bool { peer, storage };
 
 template <class Type>
 void encode_with(byte_buffer& to, const Type& value, origin read_from) {
-  const std::size_t start = to.size();
-  try {
-    auto&& archive = detail::archive_for<output_archive, Type>();
-    const outer_value outer(archive);
-    archive.begin(to);
-    archive.value().is_stored = read_from == origin::storage;
-    archive(value);
-  } catch (const cereal::Exception& failed) {
-    to.truncate(start);
-    detail::throw_not_encoded(label_name_of<Type>, failed.what());
-  } catch (...) {
-    to.truncate(start);
-    throw;
-  }
+  detail::encode_value(to, read_from, kind_of_value<Type>, &writer<Type>::write,
+                       __builtin_addressof(value));
 }
 
 template <class Type>
 [[nodiscard]] Type decode_with(byte_view from, missing_fields missing, origin read_from,
-                               const field_plan* plan = nullptr) {
+                               const field_plan* plan = nullptr, ref_resolver* refs = nullptr) {
+  value_reading reading(kind_of_value<Type>, from, missing, read_from, plan, refs);
   try {
-    auto&& archive = detail::archive_for<input_archive, Type>();
-    const outer_value outer(archive);
-    archive.begin(from, missing);
-    archive.value().is_stored = read_from == origin::storage;
-    archive.value().plan = plan;
-    Type value = maker<Type>::make(archive);
-    if (archive.bytes().left() != 0) [[unlikely]] {
-      detail::throw_left_over(detail::label_name_of<Type>, archive.bytes().position(),
-                              archive.bytes().left());
-    }
+    Type value = maker<Type>::make(reading.archive());
+    reading.end();
     return value;
   } catch (const cereal::Exception& failed) {
-    detail::throw_corrupt(label_name_of<Type>, failed.what());
+    reading.fail(failed);
   }
 }
+
+// Determines how stored bytes are read into a type of the same version.
+struct stored_plan {
+  // @throws  `casty::error` with schema_mismatch if the bytes cannot be converted.
+  stored_plan(const type_label& stored, const type_label& local, bool* has_skipped);
+  ~stored_plan();
+
+  missing_fields missing = missing_fields::refused;
+  std::shared_ptr<const field_plan> fields;
+};
 
 // Null if the schemas differ in more than fields that can be skipped or defaulted, and times that
 // can be converted. Fields are skipped only if `has_skipped` is not null; it is then set to true.
@@ -243,16 +205,8 @@ template <serializable Type>
 [[nodiscard]] Type decode_stored(const type_label& stored, byte_view from, bool* has_skipped) {
   constexpr detail::origin storage = detail::origin::storage;
   if (stored.version == version_of<Type>) {
-    if (stored.description == description_of<Type>) [[likely]] {
-      return detail::decode_with<Type>(from, missing_fields::refused, storage);
-    }
-    if (wire::extends(description_of<Type>, stored.description)) {
-      return detail::decode_with<Type>(from, missing_fields::defaulted, storage);
-    }
-    if (const auto plan = detail::plan_for_stored(description_of<Type>, stored.description,
-                                                  is_exact<Type> ? nullptr : has_skipped)) {
-      return detail::decode_with<Type>(from, missing_fields::defaulted, storage, plan.get());
-    }
+    const detail::stored_plan plan(stored, label_of<Type>, is_exact<Type> ? nullptr : has_skipped);
+    return detail::decode_with<Type>(from, plan.missing, storage, plan.fields.get());
   } else if constexpr (upcasted<Type>) {
     using older = older_of<Type>;
     static_assert(version_of<older> < version_of<Type>,

@@ -29,25 +29,36 @@ namespace casty::wire {
 
 namespace detail {
 
-// Outputs for a description: they compute its length, or store its characters. `meet` is called
-// for each struct.
-struct text_length {
-  std::size_t value = 0;
+// The output for a description. A first pass only measures, and a second one stores the characters.
+// Both use the same class, so that `describe` is instantiated once for each type.
+struct description_sink {
+  bool stores = false;
+  char* letters = nullptr;
+  std::size_t length = 0;
   bool has_exact_struct = false;
-  constexpr void put(std::string_view text) noexcept { value += text.size(); }
+  bool has_own_functions = false;
+
+  constexpr void put(const char* text) noexcept {
+    for (; *text != 0; ++text, ++length) {
+      if (stores) {
+        letters[length] = *text;
+      }
+    }
+  }
+  constexpr void put(std::string_view text) noexcept {
+    if (!stores) {
+      length += text.size();
+      return;
+    }
+    for (const char letter : text) {
+      letters[length++] = letter;
+    }
+  }
+  // Called for each struct.
   template <class Struct>
   constexpr void meet() noexcept {
     has_exact_struct = has_exact_struct || marked_exact<Struct>;
-  }
-};
-template <std::size_t Length>
-struct text_of {
-  std::array<char, Length> value = {};
-  std::size_t used = 0;
-  constexpr void put(std::string_view text) noexcept {
-    for (const char letter : text) {
-      value[used++] = letter;
-    }
+    has_own_functions = has_own_functions || !derived_layout<Struct>;
   }
 };
 
@@ -84,6 +95,13 @@ constexpr std::string_view number_name() noexcept {
 template <class Type, class... Above, class Sink>
 constexpr void describe(Sink& to);
 
+// The description of a plain type does not depend on the structs around it.
+template <class Sink, class Type, class... Above>
+inline constexpr void (*describer)(Sink&) = &detail::describe<Type, Above...>;
+template <class Sink, class Type, class... Above>
+  requires is_plain<Type>
+inline constexpr void (*describer<Sink, Type, Above...>)(Sink&) = &detail::describe<Type>;
+
 template <class... Above, class Sink, class... Parts>
 constexpr void describe_parts(Sink& to, meta::type_list<Parts...>) {
   bool is_first = true;
@@ -119,15 +137,13 @@ constexpr void describe_shaped(Sink& to) {
 template <class Type, class... Above, class Sink, std::size_t... Positions, class... Fields>
 constexpr void describe_fields(Sink& to, std::index_sequence<Positions...>,
                                meta::type_list<Fields...>) {
-  [[maybe_unused]] const auto item = [&]<std::size_t Position, class Field>() {
-    to.put(Position == 0 ? "" : ",");
-    if constexpr (adapted_for_hana<Type>) {
-      to.put(detail::member_name<Type, Position>());
-      to.put("=");
-    }
-    detail::describe<Field, Above..., Type>(to);
-  };
-  (item.template operator()<Positions, Fields>(), ...);
+  if constexpr (adapted_for_hana<Type>) {
+    ((to.put(Positions == 0 ? "" : ","), to.put(detail::member_name<Type, Positions>()),
+      to.put("="), detail::describe<Fields, Above..., Type>(to)),
+     ...);
+  } else {
+    ((to.put(Positions == 0 ? "" : ","), describer<Sink, Fields, Above..., Type>(to)), ...);
+  }
 }
 
 template <class Type, class... Above, class Sink>
@@ -163,17 +179,18 @@ constexpr void describe(Sink& to) {
 }
 
 template <class Type>
-inline constexpr text_length measured = [] {
-  text_length counted;
+inline constexpr description_sink measured = [] {
+  description_sink counted;
   detail::describe<Type>(counted);
   return counted;
 }();
 
 template <class Type>
 consteval auto written() {
-  text_of<measured<Type>.value> text;
-  detail::describe<Type>(text);
-  return text.value;
+  std::array<char, measured<Type>.length> text = {};
+  description_sink to{.stores = true, .letters = text.data()};
+  detail::describe<Type>(to);
+  return text;
 }
 
 template <class Type>

@@ -28,6 +28,7 @@
 #include "casty/meta/fields.hpp"
 #include "casty/meta/type_list.hpp"
 #include "casty/wire/bytes.hpp"
+#include "casty/wire/detail/cereal_functions.hpp"
 #include "casty/wire/detail/shapes.hpp"
 #include "casty/wire/schema.hpp"
 
@@ -53,7 +54,11 @@ void save(output&, const cereal::BinaryData<Number>&);
 
 /// A type that cereal can write, through functions of the type or through those of cereal.
 template <class Type>
-concept known_to_cereal = cereal::traits::is_output_serializable<Type, probing::output>::value;
+concept known_to_cereal =
+    (detail::has_free_save<probing::output, Type> ||
+     detail::has_other_writer<probing::output, Type> ||
+     cereal::traits::is_specialized<Type, probing::output>::value) &&
+    cereal::traits::is_output_serializable<Type, probing::output>::value;
 
 template <class Type>
 concept adapted_for_hana = boost::hana::Struct<Type>::value;
@@ -94,6 +99,14 @@ struct members_of<Struct, std::index_sequence<Positions...>> {
       std::remove_cvref_t<decltype(detail::member<Positions>(std::declval<Struct&>()))>...>;
 };
 
+template <class... Fields>
+meta::type_list<std::remove_cv_t<Fields>...> without_const(meta::type_list<Fields...>);
+template <class Struct, std::size_t... Positions>
+  requires(!adapted_for_hana<Struct>)
+struct members_of<Struct, std::index_sequence<Positions...>> {
+  using type = decltype(detail::without_const(meta::fields<Struct>{}));
+};
+
 // Empty if the name is unknown.
 template <class Struct, std::size_t Position>
 constexpr std::string_view member_name() noexcept {
@@ -116,12 +129,29 @@ template <class Struct>
 using members =
     typename detail::members_of<Struct, std::make_index_sequence<member_count<Struct>>>::type;
 
+namespace detail {
+
+// Passes all fields to `use`, in order. The fields of an aggregate take a single call. The
+// accessors of Boost.Hana are code of the user, so each runs just before its field is used.
+template <class Struct, class Use>
+constexpr void with_members(Struct& object, const Use& use) {
+  using plain = std::remove_cv_t<Struct>;
+  if constexpr (adapted_for_hana<plain>) {
+    [&]<std::size_t... Positions>(std::index_sequence<Positions...>) {
+      (use(detail::member<Positions>(object)), ...);
+    }(std::make_index_sequence<member_count<plain>>{});
+  } else if constexpr (member_count<plain> != 0) {
+    meta::detail::binder_of<Struct>::apply(object, use);
+  }
+}
+
+}  // namespace detail
+
 /// Calls `use(field)` for each field, in order.
 template <class Struct, class Use>
 constexpr void for_each_member(Struct& object, const Use& use) {
-  [&]<std::size_t... Positions>(std::index_sequence<Positions...>) {
-    (use(detail::member<Positions>(object)), ...);
-  }(std::make_index_sequence<member_count<std::remove_cv_t<Struct>>>{});
+  detail::with_members(
+      object, [&](auto&&... fields) { (use(static_cast<decltype(fields)>(fields)), ...); });
 }
 
 }  // namespace casty::wire

@@ -63,6 +63,12 @@ concept fixed_enum = std::is_enum_v<Type> && portable_number<std::underlying_typ
 template <class Type, class... Among>
 inline constexpr bool is_among = (std::is_same_v<Type, Among> || ...);
 
+// A type that has no flaw, and cannot contain itself. It is not examined again for each struct
+// around it.
+template <class Type>
+inline constexpr bool is_plain =
+    portable_number<Type> || fixed_enum<Type> || std::is_same_v<Type, std::string>;
+
 // The destination of the bytes. Refs can be sent to other nodes, but not kept in a store.
 struct to_store {
   static constexpr bool takes_addresses = false;
@@ -92,9 +98,14 @@ consteval no_flaw flaw_of_parts(meta::type_list<>) {
 
 template <class To, class Owner, unsigned Position, class... Above, class First, class... Rest>
 consteval auto flaw_of_fields(meta::type_list<First, Rest...>) {
-  constexpr auto flaw = detail::flaw_of<To, First, Owner, Position, Above...>();
-  if constexpr (!std::is_same_v<std::remove_cv_t<decltype(flaw)>, no_flaw> ||
-                sizeof...(Rest) == 0) {
+  if constexpr ((is_plain<First> && ... && is_plain<Rest>)) {
+    return no_flaw{};
+  } else if constexpr (is_plain<First>) {
+    return detail::flaw_of_fields<To, Owner, Position + 1, Above...>(meta::type_list<Rest...>{});
+  } else if constexpr (constexpr auto flaw =
+                           detail::flaw_of<To, First, Owner, Position, Above...>();
+                       !std::is_same_v<std::remove_cv_t<decltype(flaw)>, no_flaw> ||
+                       sizeof...(Rest) == 0) {
     return flaw;
   } else {
     return detail::flaw_of_fields<To, Owner, Position + 1, Above...>(meta::type_list<Rest...>{});

@@ -43,11 +43,9 @@ enum class reply_kind : std::uint8_t {
 // @throws  `casty::error` with corrupt for any other number.
 [[nodiscard]] reply_kind read_reply_kind(byte_reader& from);
 
-// A layer above may specialize `writer` and `maker` for its messages.
-template <class Type>
-struct writer {
-  static void write(output_archive& to, const Type& value) { to(value); }
-};
+// The part of `write_message` that does not depend on the type.
+void end_message_with(message_writer& to, const value_kind& kind, value_writer write,
+                      const void* value);
 
 template <class Protocol>
 struct maker<actor_ref<Protocol>> {
@@ -107,22 +105,8 @@ void save(output_archive& archive, const reply_to<Reply>& to) {
 /// @throws  Like `encode`. The asks in the message have then failed.
 template <sendable Type>
 void write_message(message_writer& to, const Type& value) {
-  try {
-    try {
-      auto&& archive = detail::archive_for<output_archive, Type>();
-      const detail::outer_value outer(archive);
-      archive.begin(to.bytes(), &to);
-      archive.value().plan = to.plan();
-      detail::writer<Type>::write(archive, value);
-    } catch (const cereal::Exception& failed) {
-      detail::throw_not_encoded(detail::label_name_of<Type>, failed.what());
-    }
-  } catch (...) {
-    to.end();
-    to.refs().drop_message(to.bytes().view(), code_of_caught());
-    throw;
-  }
-  to.end();
+  detail::end_message_with(to, detail::kind_of_value<Type>, &detail::writer<Type>::write,
+                           __builtin_addressof(value));
 }
 
 /// Like `decode`, for messages between nodes.
@@ -132,20 +116,7 @@ template <sendable Type>
 [[nodiscard]] Type decode_message(byte_view from, ref_resolver& refs,
                                   missing_fields missing = missing_fields::refused,
                                   const field_plan* plan = nullptr) {
-  try {
-    auto&& archive = detail::archive_for<input_archive, Type>();
-    const detail::outer_value outer(archive);
-    archive.begin(from, missing, &refs);
-    archive.value().plan = plan;
-    Type value = detail::maker<Type>::make(archive);
-    if (archive.bytes().left() != 0) [[unlikely]] {
-      detail::throw_left_over(detail::label_name_of<Type>, archive.bytes().position(),
-                              archive.bytes().left());
-    }
-    return value;
-  } catch (const cereal::Exception& failed) {
-    detail::throw_corrupt(detail::label_name_of<Type>, failed.what());
-  }
+  return detail::decode_with<Type>(from, missing, detail::origin::peer, plan, &refs);
 }
 
 }  // namespace casty::wire

@@ -16,8 +16,7 @@
 #include "casty/actor.hpp"
 #include "casty/core/detail/shared_function.hpp"
 #include "casty/remote/detail/protocol_descriptor.hpp"
-#include "casty/sharding/detail/heap_bytes.hpp"
-#include "casty/sharding/detail/request_reply.hpp"
+#include "casty/sharding/detail/message_parcel.hpp"
 #include "casty/sharding/detail/shard_parcel.hpp"
 #include "casty/wire/schema.hpp"
 
@@ -47,7 +46,12 @@ inline constexpr auto shard_text = [] {
   constexpr std::string_view prefix = "shard:";
   constexpr std::string_view type = wire::detail::name<Type>();
   std::array<char, prefix.size() + type.size()> text = {};
-  std::copy(type.begin(), type.end(), std::copy(prefix.begin(), prefix.end(), text.begin()));
+  char* next = text.data();
+  for (const std::string_view part : {prefix, type}) {
+    for (const char letter : part) {
+      *next++ = letter;
+    }
+  }
   return text;
 }();
 template <class Type>
@@ -82,13 +86,17 @@ struct schema<detail::shard_traffic<Protocol, Messages>> : detail::shard_schema<
 // of any struct with these fields.
 namespace wire::detail {
 
+template <>
+inline constexpr bool is_plain<casty::detail::shard_header> = true;
+
 extern template struct message_transfer<casty::detail::shard_flush>;
 extern template struct message_transfer<casty::detail::shard_flushed>;
 extern template struct message_transfer<casty::detail::shard_call>;
 
 template <class Message>
 struct writer<casty::detail::routed<Message>> {
-  static void write(output_archive& to, const casty::detail::routed<Message>& value) {
+  static void write(output_archive& to, const void* erased) {
+    const auto& value = *static_cast<const casty::detail::routed<Message>*>(erased);
     casty::detail::begin_routed(to, value.header, value.entity);
     to(value.message);
     to.leave();
@@ -107,78 +115,5 @@ struct maker<casty::detail::routed<Message>> {
 };
 
 }  // namespace wire::detail
-
-namespace detail {
-
-template <class Protocol, class Message>
-class parcel_of final : public shard_parcel {
- public:
-  explicit parcel_of(routed<Message>&& from)
-      : shard_parcel(from.header), id_(std::move(from.entity)), message_(std::move(from.message)) {
-    if (detail::carries_key(header)) [[unlikely]] {
-      key = detail::take_key(id_);
-    }
-  }
-
-  [[nodiscard]] const std::string& entity() const noexcept override { return id_; }
-  void deliver(const actor_handle& entity) override {
-    if (const identified_request request = identity(); request.operations != nullptr) {
-      detail::post_identified(request, seal_for(entity));
-    } else {
-      detail::post_message(entity, seal_for(entity));
-    }
-  }
-  [[nodiscard]] const ask_state* ask() const noexcept override {
-    if constexpr (has_visible_ask<Message>) {
-      if (header.sender != sender_kind::unknown) {
-        return reply_access::ask_of(detail::reply_field(message_));
-      }
-    }
-    return nullptr;
-  }
-  void deliver_ask(const actor_handle& entity, const std::shared_ptr<ask_queue>& queue) override {
-    if constexpr (has_visible_ask<Message>) {
-      const identified_request request = identity();
-      detail::post_ask(request, seal_for(entity), queue);
-    }
-  }
-  [[nodiscard]] std::size_t bytes() const noexcept override {
-    return sizeof(*this) + id_.size() + detail::heap_bytes(message_);
-  }
-  void send(const actor_handle& peer) override {
-    if (detail::carries_key(header)) [[unlikely]] {
-      detail::append_key(id_, key);
-    }
-    ref_access::make<shard_traffic<Protocol>>(peer).tell(
-        routed<Message>{header, std::move(id_), std::move(message_)});
-  }
-  void drop(const actor_handle& shard, dead_letter_reason reason) override {
-    detail::drop_unsent(ref_access::seal<Message>(shard, std::move(message_)), reason);
-  }
-
- private:
-  [[nodiscard]] identified_request identity() const noexcept {
-    if constexpr (can_be_repeated<Message>) {
-      if (header.request != 0) {
-        return {{header.origin, header.request, header.request - header.older},
-                &request_reply<Message>::operations,
-                ask(),
-                key};
-      }
-    }
-    return {.ask = ask()};
-  }
-  [[nodiscard]] envelope* seal_for(const actor_handle& entity) {
-    constexpr unsigned position = meta::index_of<messages_of<Protocol>, Message>;
-    return detail::seal_with<Message>(
-        entity, static_cast<std::uint16_t>(position),
-        [&](void* storage) { ::new (storage) Message(std::move(message_)); });
-  }
-
-  std::string id_;
-  Message message_;
-};
-
-}  // namespace detail
 
 }  // namespace casty

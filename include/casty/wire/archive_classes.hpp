@@ -1,0 +1,200 @@
+/// @file
+/// `output_archive` and `input_archive`: the state of a value while it is written or read. Include
+/// `casty/wire/archive.hpp`, which adds the serialization functions of the supported types.
+///
+/// Includes cereal.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <type_traits>
+
+#include <cereal/cereal.hpp>
+
+#include "casty/wire/bytes.hpp"
+#include "casty/wire/detail/cereal_functions.hpp"
+#include "casty/wire/shared_objects.hpp"
+
+namespace casty::wire {
+
+/// Maximum nesting depth of structs. Both sides reject deeper values, because decoding them could
+/// overflow the stack of the reader.
+inline constexpr unsigned nesting_max = 128;
+
+class field_plan;  // the fields in which another program's schema of a type differs
+
+namespace detail {
+
+[[nodiscard]] std::uint64_t common_fields(const field_plan& plan, std::uint64_t key,
+                                          std::uint64_t known) noexcept;
+
+// @throws  `casty::error` with schema_mismatch if the next variant holds an alternative that only
+//          the other schema has.
+void check_alternative(const field_plan& plan, byte_reader next, std::size_t known);
+
+[[noreturn]] void throw_too_deep();
+[[noreturn]] void throw_not_shareable();
+[[noreturn]] void throw_other_fields(const byte_reader& reader, std::uint64_t stored,
+                                     std::uint64_t known);
+
+// Created on demand, because few archives need it.
+shared_objects& made(std::unique_ptr<shared_objects>& objects);
+
+}  // namespace detail
+
+class message_writer;
+class ref_resolver;  // defined by the layer that sends between nodes
+
+/// Serializes values. Like in every archive of cereal, an object behind several `shared_ptr`s is
+/// written once.
+class output_archive : public cereal::OutputArchive<output_archive> {
+ public:
+  // Not inline, because the containers of cereal would be compiled for each source file.
+  output_archive();
+  [[deprecated("use begin")]] explicit output_archive(byte_buffer& to) : output_archive() {
+    begin(to);
+  }
+  ~output_archive() override;
+
+  /// Writes values, with the functions that cereal would choose.
+  template <class Type>
+  output_archive& operator()(Type&& value) {
+    using plain = std::remove_const_t<std::remove_reference_t<Type>>;
+    if constexpr (detail::has_only_free_save<output_archive, plain>) {
+      using cereal::epilogue, cereal::prologue;
+      prologue(*this, value);
+      (void)CEREAL_SAVE_FUNCTION_NAME(*this, static_cast<const plain&>(value));
+      epilogue(*this, value);
+    } else {
+      OutputArchive::operator()(static_cast<Type&&>(value));
+    }
+    return *this;
+  }
+  template <class... Types>
+    requires(sizeof...(Types) > 1)
+  output_archive& operator()(Types&&... values) {
+    return ((*this)(static_cast<Types&&>(values)), ...);
+  }
+
+  /// Starts a value.
+  void begin(byte_buffer& to, message_writer* message = nullptr) noexcept {
+    value_ = {&to, message, 0};
+  }
+  /// The value that is being written.
+  struct value_state {
+    byte_buffer* to = nullptr;
+    message_writer* message = nullptr;
+    unsigned depth = 0;
+    bool is_stored = false;            // see `encode_stored`
+    const field_plan* plan = nullptr;  // omits the fields that the reader does not know
+  };
+  [[nodiscard]] value_state& value() noexcept { return value_; }
+  [[nodiscard]] byte_buffer& bytes() noexcept { return *value_.to; }
+  /// Null if the value is not part of a message for another node.
+  [[nodiscard]] message_writer* message() noexcept { return value_.message; }
+  void enter() {
+    if (++value_.depth > nesting_max) [[unlikely]] {
+      detail::throw_too_deep();
+    }
+  }
+  void leave() noexcept { --value_.depth; }
+  /// Writes and returns the number of fields that follow, out of `known` ones.
+  [[nodiscard]] std::uint64_t write_fields(std::uint64_t key, std::uint64_t known) {
+    if (value_.plan != nullptr) [[unlikely]] {
+      known = detail::common_fields(*value_.plan, key, known);
+    }
+    value_.to->append_varint(known);
+    return known;
+  }
+
+  [[nodiscard]] detail::shared_objects& shared() { return detail::made(shared_); }
+  // Hides the function of cereal with the same name, which cereal calls.
+  [[nodiscard]] std::uint32_t registerSharedPointer(const std::shared_ptr<const void>& object);
+
+ private:
+  value_state value_;
+  std::unique_ptr<detail::shared_objects> shared_;
+};
+
+/// Determines whether bytes with fewer fields than the type are accepted. Missing fields then keep
+/// their default values.
+enum class missing_fields : bool { refused, defaulted };
+
+/// Deserializes values.
+class input_archive : public cereal::InputArchive<input_archive> {
+ public:
+  input_archive();
+  [[deprecated("use begin")]] explicit input_archive(
+      byte_view from, missing_fields missing = missing_fields::refused)
+      : input_archive() {
+    begin(from, missing);
+  }
+  ~input_archive() override;
+
+  /// Reads values, with the functions that cereal would choose.
+  template <class Type>
+  input_archive& operator()(Type&& value) {
+    using plain = std::remove_reference_t<Type>;
+    if constexpr (detail::has_only_free_load<input_archive, plain>) {
+      using cereal::epilogue, cereal::prologue;
+      prologue(*this, value);
+      (void)CEREAL_LOAD_FUNCTION_NAME(*this, value);
+      epilogue(*this, value);
+    } else {
+      InputArchive::operator()(static_cast<Type&&>(value));
+    }
+    return *this;
+  }
+  template <class... Types>
+    requires(sizeof...(Types) > 1)
+  input_archive& operator()(Types&&... values) {
+    return ((*this)(static_cast<Types&&>(values)), ...);
+  }
+
+  /// Starts a value.
+  void begin(byte_view from, missing_fields missing = missing_fields::refused,
+             ref_resolver* refs = nullptr) noexcept {
+    value_ = {byte_reader(from), refs, 0, missing};
+  }
+  struct value_state {
+    byte_reader from{{}};
+    ref_resolver* refs = nullptr;
+    unsigned depth = 0;
+    missing_fields missing = missing_fields::refused;
+    bool is_stored = false;            // see `decode_stored`
+    const field_plan* plan = nullptr;  // skips the fields that only the writer knows
+  };
+  [[nodiscard]] value_state& value() noexcept { return value_; }
+  [[nodiscard]] byte_reader& bytes() noexcept { return value_.from; }
+  [[nodiscard]] ref_resolver* refs() noexcept { return value_.refs; }
+  void enter() {
+    if (++value_.depth > nesting_max) [[unlikely]] {
+      value_.from.throw_bad("nested too deep");
+    }
+  }
+  void leave() noexcept { --value_.depth; }
+  /// Returns the number of stored fields. Only with a plan, it may be above `known`.
+  [[nodiscard]] std::uint64_t read_fields(std::uint64_t known) {
+    const std::uint64_t stored = value_.from.read_varint();
+    if (stored != known) [[unlikely]] {
+      if (stored > known ? value_.plan == nullptr : value_.missing == missing_fields::refused) {
+        detail::throw_other_fields(value_.from, stored, known);
+      }
+    }
+    return stored;
+  }
+  /// Skips the fields from `known` to `stored`, after the known ones were read.
+  void skip_fields(std::uint64_t key, std::uint64_t known, std::uint64_t stored);
+
+  [[nodiscard]] detail::shared_objects& shared() { return detail::made(shared_); }
+  // Hide the functions of cereal with the same names, which cereal calls.
+  void registerSharedPointer(std::uint32_t number, std::shared_ptr<void> made);
+  [[nodiscard]] std::shared_ptr<void> getSharedPointer(std::uint32_t number);
+
+ private:
+  value_state value_;
+  std::unique_ptr<detail::shared_objects> shared_;
+};
+
+}  // namespace casty::wire

@@ -1,0 +1,92 @@
+#include "casty/sharding/detail/message_parcel.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+
+namespace casty::detail {
+
+namespace {
+
+// Like `make_envelope`, for a type that is known only at run time.
+envelope* empty_envelope(const actor_handle& to, std::uint16_t tag,
+                         const message_operations& type) {
+  return ::new (allocate_block(type.bytes))
+      envelope{nullptr, to.actor, to.generation, tag, envelope_kind::message, 0, &type};
+}
+
+}  // namespace
+
+message_parcel::message_parcel(const parcel_descriptor& type, const shard_header& route,
+                               std::string&& id, void* message)
+    : shard_parcel(route), type_(type), id_(std::move(id)), message_(message) {
+  if (carries_key(header)) [[unlikely]] {
+    key = take_key(id_);
+  }
+}
+
+message_parcel::~message_parcel() = default;
+
+const std::string& message_parcel::entity() const noexcept { return id_; }
+
+void message_parcel::deliver(const actor_handle& entity) {
+  if (const identified_request request = identity(); request.operations != nullptr) {
+    post_identified(request, seal_for(entity, type_.position));
+  } else {
+    post_message(entity, seal_for(entity, type_.position));
+  }
+}
+
+const ask_state* message_parcel::ask() const noexcept {
+  return header.sender == sender_kind::unknown ? nullptr : type_.ask_in(message_);
+}
+
+void message_parcel::deliver_ask(const actor_handle& entity,
+                                 const std::shared_ptr<ask_queue>& queue) {
+  const identified_request request = identity();  // before the message is moved
+  post_ask(request, seal_for(entity, type_.position), queue);
+}
+
+// Has the steps of `actor_ref<shard_traffic<Protocol>>::tell`.
+void message_parcel::send(const actor_handle& peer) {
+  if (carries_key(header)) [[unlikely]] {
+    append_key(id_, key);
+  }
+  const auto tag = static_cast<std::uint16_t>(messages_of<shard_control>::size + type_.position);
+  envelope* const open = empty_envelope(peer, tag, *type_.with_route);
+  if (peer.table != 0) {
+    prepare_message(peer, open);
+  }
+  try {
+    type_.move_routed(payload_address(open), header, id_, message_);
+  } catch (...) {
+    withdraw_message(peer, open);
+    throw;
+  }
+  post_message(peer, open);
+}
+
+void message_parcel::drop(const actor_handle& shard, dead_letter_reason reason) {
+  drop_unsent(seal_for(shard, 0), reason);
+}
+
+identified_request message_parcel::identity() const noexcept {
+  if (type_.request == nullptr || header.request == 0) {
+    return {.ask = ask()};
+  }
+  return {.id = {header.origin, header.request, header.request - header.older},
+          .operations = type_.request,
+          .ask = ask(),
+          .key = key};
+}
+
+envelope* message_parcel::seal_for(const actor_handle& receiver, std::uint16_t tag) {
+  envelope* const open = empty_envelope(receiver, tag, *type_.plain);
+  block_guard guard(open, type_.plain->bytes);
+  type_.move(payload_address(open), message_);
+  guard.block = nullptr;
+  return open;
+}
+
+}  // namespace casty::detail

@@ -1,0 +1,92 @@
+#include "casty/wire/detail/whole_value.hpp"
+
+#include <cstddef>
+#include <string>
+
+#include "casty/core/error.hpp"
+
+namespace casty::wire::detail {
+
+namespace {
+
+template <class Archive>
+Archive& archive_of_thread() {
+  __attribute__((tls_model("initial-exec"))) thread_local Archive archive;
+  return archive;
+}
+
+// Hash functions and comparisons may use the codec while a table is written. The outer value then
+// continues in its saved state.
+class outer_value {
+ public:
+  explicit outer_value(output_archive& archive) noexcept
+      : archive_(archive), state_(archive.value()) {}
+  outer_value(const outer_value&) = delete;
+  outer_value& operator=(const outer_value&) = delete;
+  ~outer_value() { archive_.value() = state_; }
+
+ private:
+  output_archive& archive_;
+  output_archive::value_state state_;
+};
+
+[[noreturn, gnu::cold]] void throw_not_encoded(const value_kind& kind, const char* reason) {
+  throw error(errc::bad_argument, std::string(kind.name) + " cannot be encoded: " + reason);
+}
+
+}  // namespace
+
+void write_value(const output_archive::value_state& state, const value_kind& kind,
+                 value_writer write, const void* value) {
+  try {
+    if (kind.needs_new_archive) {
+      output_archive archive;
+      archive.value() = state;
+      write(archive, value);
+    } else {
+      auto& archive = archive_of_thread<output_archive>();
+      const outer_value outer(archive);
+      archive.value() = state;
+      write(archive, value);
+    }
+  } catch (const cereal::Exception& failure) {
+    throw_not_encoded(kind, failure.what());
+  }
+}
+
+void encode_value(byte_buffer& to, origin read_from, const value_kind& kind, value_writer write,
+                  const void* value) {
+  const std::size_t start = to.size();
+  try {
+    write_value({.to = &to, .is_stored = read_from == origin::storage}, kind, write, value);
+  } catch (...) {
+    to.truncate(start);
+    throw;
+  }
+}
+
+value_reading::value_reading(const value_kind& kind, byte_view from, missing_fields missing,
+                             origin read_from, const field_plan* plan, ref_resolver* refs)
+    : kind_(kind),
+      archive_(kind.needs_new_archive ? new_archive_.emplace()
+                                      : archive_of_thread<input_archive>()),
+      outer_(archive_.value()) {
+  archive_.begin(from, missing, refs);
+  archive_.value().is_stored = read_from == origin::storage;
+  archive_.value().plan = plan;
+}
+
+value_reading::~value_reading() { archive_.value() = outer_; }
+
+void value_reading::fail(const cereal::Exception& failure) const {
+  throw error(errc::corrupt, std::string(kind_.name) + ": " + failure.what());
+}
+
+void value_reading::throw_left_over() const {
+  const byte_reader& bytes = archive_.bytes();
+  throw error(errc::corrupt, std::string(kind_.name) + " ends at byte " +
+                                 std::to_string(bytes.position()) + ", " +
+                                 std::to_string(bytes.left()) + " more bytes follow");
+}
+
+}  // namespace casty::wire::detail
