@@ -134,6 +134,10 @@ endif
 optimizes_fully = get_option('optimization') in ['2', '3']
 lightly_optimized = optimizes_fully ? ['optimization=1'] : []
 barely_optimized = optimizes_fully ? ['optimization=g'] : []
+# Tests examine the optimized library. Optimizing them, too, only saves time in long simulations.
+is_optimized = get_option('optimization') not in ['0', 'plain']
+unoptimized = ['optimization=0']
+simulation_level = lightly_optimized
 if cpp.get_id() == 'gcc'
   # A unit needs about 1 GB anyway, so g++ need not collect its garbage before that.
   add_project_arguments('--param=ggc-min-heapsize=1048576', language: 'cpp')
@@ -141,6 +145,10 @@ endif
 
 public = include_directories('include')
 private = include_directories('src')
+precompiled = {'unoptimized': [], 'cluster': []}
+if cpp.get_id() == 'gcc' and get_option('b_pch') and not meson.is_subproject()
+  subdir('tests/precompiled')
+endif
 subdir('include')
 subdir('src')
 
@@ -162,7 +170,6 @@ if not meson.is_subproject()
   endif
   # `meson install` would build the tests and examples first. tools/install builds only this target.
   alias_target('installable', installed_targets)
-  subdir('tests/precompiled')
   if get_option('examples').allowed()
     subdir('examples')
   endif

@@ -201,6 +201,7 @@ if libcrypto.found() and libssl.found()
     'casty/sharding/id_page.hpp',
     'casty/sharding/projection.hpp',
     'casty/sharding/sharded.hpp',
+    'casty/precompiled.hpp',
     'casty/simulation.hpp',
     'casty/simulation/cluster.hpp',
     'casty/simulation/entity_kit.hpp',

@@ -150,7 +150,11 @@ foreach name : ['core', 'observe'] + (has_cluster ? ['cluster', 'ddata', 'http']
         unit == 'persistence' ? libpq_defines : [],
       ],
       include_directories: [public, private],
-      dependencies: [public_dependencies, settings.get('needs', [])],
+      dependencies: [
+        public_dependencies,
+        settings.get('needs', []),
+        name in ['cluster', 'http'] and described['level'] == 'light' ? precompiled['cluster'] : [],
+      ],
       override_options: levels[described['level']],
       pic: get_option('default_library') != 'static' or get_option('b_staticpic'),
       build_by_default: false,

@@ -1,37 +1,50 @@
-# Tests and examples share a precompiled header: see decision 58. Meson would precompile it again for
-# each target. So one target does that for each level of optimization, and the others search its folder.
+# Many targets share two precompiled headers: see decision 58. Meson would precompile a header again
+# for each target. So one target does that, and the others search its folder.
 
-is_optimized = get_option('optimization') not in ['0', 'plain']
-# Tests examine the optimized library. Optimizing them, too, only saves time in long simulations.
-unoptimized = ['optimization=0']
-simulation_level = is_optimized ? ['optimization=1'] : []
-
-# A target takes the dependency of its level. A static library also needs `pic: false`.
-precompiled = {'unoptimized': [], 'simulation': []}
-if cpp.get_id() == 'gcc' and get_option('tests').allowed() and get_option('b_pch')
-  foreach name, level : {'unoptimized': unoptimized, 'simulation': simulation_level}
-    owner = static_library(
-      name,
-      'libraries.cpp',
-      cpp_pch: 'header/libraries.hh',
-      dependencies: public_dependencies,
-      override_options: level,
-      pic: false,
-      build_by_default: false,
-    )
-    precompiled += {
-      name: declare_dependency(
-        # g++ takes the precompiled form from the first folder. If it does not fit, g++ warns, and
-        # takes the text from the second.
-        compile_args: [
-          '-iquote', 'tests/precompiled/lib@0@.a.p'.format(name),
-          '-include', 'libraries.hh',
-          '-fpch-deps',
-        ],
-        include_directories: 'header',
-        # Ninja builds generated headers before the sources of a target.
-        sources: custom_target(output: name + '.h', command: ['touch', '@OUTPUT@'], depends: owner),
-      ),
-    }
-  endforeach
+# A target takes the dependency of its level of optimization.
+#   unoptimized  the headers of other libraries. A static library also needs `pic: false`.
+#   cluster      also casty's headers, for targets that are `lightly_optimized`
+precompiled_headers = {}
+if get_option('tests').allowed()
+  precompiled_headers += {'unoptimized': {'file': 'libraries.hh', 'level': unoptimized, 'pic': false}}
 endif
+if has_cluster
+  precompiled_headers += {
+    'cluster': {
+      'file': 'cluster.hh',
+      'level': lightly_optimized,
+      # g++ refuses a header that was precompiled with another setting of -fPIC, which the shared
+      # library needs.
+      'pic': true,
+    },
+  }
+endif
+
+foreach name, header : precompiled_headers
+  owner = static_library(
+    name + '_header',
+    'libraries.cpp',
+    cpp_pch: 'header' / header['file'],
+    cpp_args: header['pic'] ? '-fno-semantic-interposition' : [],
+    include_directories: [public, private],
+    dependencies: public_dependencies,
+    override_options: header['level'],
+    pic: header['pic'],
+    build_by_default: false,
+  )
+  precompiled += {
+    name: declare_dependency(
+      # g++ takes the precompiled form from the first folder. If it does not fit, g++ warns, and
+      # takes the text from the second.
+      compile_args: [
+        '-iquote', 'tests/precompiled/lib@0@_header.a.p'.format(name),
+        '-include', header['file'],
+        '-fpch-deps',
+        header['pic'] ? ['-fPIC', '-fno-semantic-interposition'] : [],
+      ],
+      include_directories: 'header',
+      # Ninja builds generated headers before the sources of a target.
+      sources: custom_target(output: name + '.h', command: ['touch', '@OUTPUT@'], depends: owner),
+    ),
+  }
+endforeach

@@ -1,6 +1,6 @@
 // The headers of other libraries that most tests and examples include. g++ precompiles them.
 //
-// casty's own headers are not here: before g++ 15, a precompiled header loses its pragmas for warnings.
+// casty's own headers are not here, so that these programs show the warnings in casty's templates.
 #include <algorithm>
 #include <array>
 #include <atomic>
