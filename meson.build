@@ -112,6 +112,9 @@ shared = get_option('default_library') == 'shared'
 # A program contains its static subprojects, so it needs none of their files.
 is_contained = meson.is_subproject() and get_option('default_library') == 'static'
 installs = get_option('install').disable_auto_if(is_contained).allowed()
+# A shared subproject builds and installs only the libraries that the project links.
+installs_linked = meson.is_subproject() and shared and get_option('install').auto()
+installs_all = installs and not installs_linked
 
 # On casty's own targets only: whoever builds casty as a subproject keeps his own taste.
 casty_warnings = cpp.get_supported_arguments(

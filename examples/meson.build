@@ -27,6 +27,17 @@ example_programs = [
 # The small programs run for a moment, so optimizing them would only slow down the build.
 small = {'cpp_args': casty_warnings, 'override_options': unoptimized}
 
+# tools/demo shows this program before the journals and the parser of TOML are compiled.
+first_actor = executable('first_actor', '00_hello.cpp', dependencies: casty_runtime_dep, kwargs: small)
+if get_option('tests').allowed()
+  test(
+    'first_actor',
+    python,
+    args: [files('../tests/support/check_output.py', '00_hello.cpp'), first_actor],
+    suite: ['example', 'first'],
+  )
+endif
+
 example_dependencies = {'33_observing.cpp': casty_observe_dep}
 foreach program : example_programs
   example_dependencies += {program: casty_core_dep}
@@ -58,7 +69,7 @@ foreach program, dependency : example_dependencies
       program.split('.')[0].split('/')[0],
       python,
       args: [files('../tests/support/check_output.py', program), example],
-      suite: 'example',
+      suite: program == '33_observing.cpp' ? ['example', 'first'] : 'example',
       timeout: 120,
     )
   endif

@@ -123,7 +123,7 @@ foreach name, each : {'Boost': boost, 'cereal': cereal}
 endforeach
 bundled_args = bundled_headers.length() > 0 ? ['-isystem${includedir}/' + bundled_folder] : []
 
-unit_objects = {}  # for the tests with planted bugs
+unit_objects = {}
 installed_targets = []
 lower_library = []
 lower_dependency = public_dependencies
@@ -171,8 +171,8 @@ foreach name : ['core', 'observe'] + (has_cluster ? ['cluster', 'ddata', 'http']
     'dependencies': [lower_dependency, settings.get('needs', [])],
     'version': meson.project_version(),
     'soversion': soversion,
-    'build_by_default': installs or not meson.is_subproject(),
-    'install': installs,
+    'build_by_default': installs_all or not meson.is_subproject(),
+    'install': installs_all,
     # The search path of a program does not apply to the libraries that only another library needs.
     'install_rpath': name == 'core' ? '' : '$ORIGIN',
   }
@@ -209,6 +209,52 @@ foreach name : ['core', 'observe'] + (has_cluster ? ['cluster', 'ddata', 'http']
   set_variable(name + '_lib', built)
   set_variable('casty_@0@_dep'.format(name), lower_dependency)
 endforeach
+
+# Parts of the libraries, for programs of this repository that should not wait for the whole build.
+#   casty_runtime_dep  local actors
+#   casty_service_dep  casty-cluster and the libraries below it, without the test kit and the simulation
+if not meson.is_subproject()
+  parts = {'runtime': {'units': ['runtime', 'settings'], 'needs': spdlog}}
+  if has_cluster
+    service_units = []
+    foreach unit, described : units
+      if described['target'] in ['core', 'observe', 'cluster'] and unit not in ['testkit', 'simulation']
+        service_units += unit
+      endif
+    endforeach
+    service_needs = libraries['core']['needs'] + libraries['cluster']['needs']
+    parts += {'service': {'units': service_units, 'needs': service_needs}}
+  endif
+  foreach name, part : parts
+    objects = []
+    foreach unit : part['units']
+      objects += unit_objects[unit]
+    endforeach
+    archive = static_library('part-' + name, objects: objects, link_language: 'cpp', build_by_default: false)
+    set_variable(
+      'casty_@0@_dep'.format(name),
+      declare_dependency(
+        include_directories: public,
+        link_whole: archive,
+        dependencies: [public_dependencies, part['needs']],
+      ),
+    )
+  endforeach
+endif
+
+if installs_linked
+  # The script gets paths, because Meson would build each target among its arguments.
+  library_paths = []
+  foreach each : installed_targets
+    library_paths += each.full_path()
+  endforeach
+  foreach tag : ['runtime', 'devel']
+    meson.add_install_script(
+      'sh', files('../tools/install_linked.sh'), tag, get_option('libdir'), soversion, library_paths,
+      install_tag: tag,
+    )
+  endforeach
+endif
 
 if installs
   install_subdir('../tools/monitoring', install_dir: data_folder)

@@ -61,21 +61,22 @@ if utf8proc.found() and libcrypto.found() and libssl.found()
     'ledger_core',
     ledger_sources,
     cpp_args: casty_warnings,
-    include_directories: ledger_include,
-    dependencies: [casty_cluster_dep, libcrypto, libpq, sqlite, utf8proc],
+    include_directories: [ledger_include, public],
+    dependencies: [public_dependencies, libcrypto, libpq, sqlite, utf8proc],
     override_options: lightly_optimized,
   )
   ledger_core_dep = declare_dependency(
     include_directories: ledger_include,
     link_with: ledger_core,
-    dependencies: [casty_cluster_dep, libcrypto, libpq, sqlite, utf8proc],
+    dependencies: [libcrypto, libpq, sqlite, utf8proc],
   )
   ledger = executable(
     'ledger',
     'main.cpp',
     'options.cpp',
     cpp_args: casty_warnings,
-    dependencies: [ledger_core_dep, cli11],
+    # With casty_cluster_dep, tools/demo would also wait for the test kit and the simulation.
+    dependencies: [ledger_core_dep, casty_service_dep, cli11],
     override_options: barely_optimized,
   )
 endif

@@ -254,10 +254,10 @@ class Scripts(Project):
             (programs / name).unlink(missing_ok=True)
         return attempt(self.folder / "casty/tools/demo", PATH=str(programs))
 
-    def test_the_demo_uses_the_dependencies_that_are_there_and_builds_the_core_first(self):
+    def test_the_demo_uses_the_dependencies_that_are_there_and_builds_the_runtime_first(self):
         _, output = self.demo()
 
-        self.assertTrue(output.endswith("ninja -C build/release examples/00_hello\n"), output)
+        self.assertTrue(output.endswith("ninja -C build/release examples/first_actor\n"), output)
 
     def test_the_demo_names_what_is_missing_and_the_environment(self):
         status, output = self.demo("pkg-config")

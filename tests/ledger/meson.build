@@ -52,7 +52,7 @@ if is_variable('ledger_core_dep') and ledger_tests.length() > 0
       cpp_args: test_args,
       include_directories: include_directories('..'),
       link_with: doctest_main,
-      dependencies: [ledger_core_dep, doctest, rapidcheck, precompiled['unoptimized']],
+      dependencies: [ledger_core_dep, casty_cluster_dep, doctest, rapidcheck, precompiled['unoptimized']],
       override_options: unoptimized,
     ),
     suite: 'ledger',

@@ -182,7 +182,7 @@ foreach name, program : planted
     libraries = [casty_observe_dep, libcrypto, libssl]
     foreach unit : [
       'remote', 'sharding', 'membership', 'node', 'clients', 'consensus', 'ddata', 'storage',
-      'archive', 'wake',
+      'archive', 'wake', 'simulation',
     ]
       objects += unit in units ? [] : unit_objects[unit]
     endforeach
