@@ -16,8 +16,9 @@ test_args = [
   sanitized or not is_optimized ? '-DCASTY_FEW_SEEDS' : [],
 ]
 
-# One program per suite. Each test has the path of its header or source. Tests on threads are apart
-# from those in virtual time, because only they need the thread sanitizer.
+# One program per suite, but `structures` is a part of the suite ddata. Each test has the path of its
+# header or source. Tests on threads are apart from those in virtual time, because only they need the
+# thread sanitizer.
 unit_tests = {
   'meta': [
     'meta/argument_pack.cpp',
@@ -326,19 +327,21 @@ unit_tests = {
     'archive/merged_wakes.cpp',
     'archive/transfers.cpp',
   ],
-  'ddata': [
+  'structures': [
     'ddata/barrier.cpp',
+    'ddata/counter.cpp',
+    'ddata/lock.cpp',
+    'ddata/map.cpp',
+    'ddata/queue.cpp',
+  ],
+  'ddata': [
     'ddata/client/client.cpp',
     'ddata/client/client_port.cpp',
     'ddata/client/listing.cpp',
     'ddata/client/open_reply.cpp',
     'ddata/conversion.cpp',
-    'ddata/counter.cpp',
     'ddata/distributed.cpp',
     'ddata/distributed_linearizable.cpp',
-    'ddata/lock.cpp',
-    'ddata/map.cpp',
-    'ddata/queue.cpp',
     'ddata/queue_jobs.cpp',
     'ddata/shard/data_metrics.cpp',
     'ddata/shard/data_shard.cpp',
@@ -619,7 +622,14 @@ compiled_alone = [
   'wire/schema_lock_checks.cpp',
   'wire/times.cpp',
 ]
-foreach suite, listed : unit_tests
+# The suite `first` is the cross-section that `tools/test` runs without arguments. Each of its tests
+# also belongs to another suite, and none needs root or a database server.
+first_programs = [
+  'meta', 'core', 'config', 'wire', 'runtime', 'journal', 'persistence', 'testkit', 'entities',
+  'structures',
+]
+foreach name, listed : unit_tests
+  suite = name == 'structures' ? 'ddata' : name
   sources = []
   together = []
   foreach source : listed
@@ -630,9 +640,9 @@ foreach suite, listed : unit_tests
     endif
   endforeach
   if together.length() > 0
-    arguments = ['--isolate', suite, meson.current_source_dir(), together]
+    arguments = ['--isolate', name, meson.current_source_dir(), together]
     sources += custom_target(
-      suite + '_units',
+      name + '_units',
       output: run_command(unity, arguments, check: true).stdout().split(),
       command: [unity, '--into', '@OUTDIR@', arguments],
       depend_files: files(together),
@@ -643,7 +653,7 @@ foreach suite, listed : unit_tests
     'clients', 'workload', 'backlogs', 'entities',
   ]
   program = executable(
-    'test_' + suite,
+    'test_' + name,
     sources,
     cpp_args: [
       test_args,
@@ -668,13 +678,13 @@ foreach suite, listed : unit_tests
   # A test of the suite seeds runs the same program with all its seeds.
   has_more_seeds = is_simulation and is_optimized and not sanitized
   if has_more_seeds
-    test(suite + ' with all seeds', program, suite: 'seeds', timeout: 1800)
+    test(name + ' with all seeds', program, suite: 'seeds', timeout: 1800)
   endif
   test(
-    suite,
+    name,
     program,
     env: has_more_seeds ? {'CASTY_QUICK_SEEDS': 'yes'} : {},
-    suite: suite,
+    suite: name in first_programs ? [suite, 'first'] : suite,
     priority: is_simulation or suite == 'postgres' ? 1 : 0,  # the longest tests start first
     timeout: is_simulation or suite == 'postgres' ? 600 : 300,
   )
@@ -762,7 +772,12 @@ gateway_node = executable(
   dependencies: [casty_http_dep, precompiled['unoptimized']],
   override_options: unoptimized,
 )
-foreach part, suite : {'Requests': 'http', 'Limits': 'http', 'Showing': 'http', 'Kills': 'processes'}
+foreach part, suite : {
+  'Requests': ['http', 'first'],
+  'Limits': 'http',
+  'Showing': 'http',
+  'Kills': sanitized ? 'processes' : ['http', 'first'],
+}
   test(
     'gateway ' + part,
     python,

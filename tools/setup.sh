@@ -35,8 +35,9 @@ library_packages=(g++ meson ninja-build pkg-config "$boost_package" libcereal-de
   libcli11-dev libspdlog-dev libsqlite3-dev libssl-dev libtomlplusplus-dev)
 demo_packages=("${library_packages[@]}" libpq-dev libutf8proc-dev)
 # Meson needs cmake to find doctest and rapidcheck, which have no pkg-config files.
-test_packages=("${demo_packages[@]}" cmake curl doctest-dev etcd-server iproute2 librapidcheck-dev
-  libbenchmark-dev nftables openssl pgbouncer postgresql python3-yaml)
+unit_test_packages=("${demo_packages[@]}" cmake doctest-dev librapidcheck-dev openssl)
+test_packages=("${unit_test_packages[@]}" curl etcd-server iproute2 libbenchmark-dev nftables
+  pgbouncer postgresql python3-yaml)
 lint_packages=(clang-19 clang-22 clang-format-19 clang-tidy-22 flake8 git mypy shellcheck)
 
 meson=meson
@@ -140,8 +141,18 @@ use_compiler() {
   fi
 }
 
-# configure BUILD OPTION...: configures a folder, again only if the options have changed. It starts
-# anew if the compiler or the environment has changed, because Meson keeps the first ones.
+# Meson defines some targets and tests only if it finds these, and does not search again by itself.
+optional_dependencies() {
+  command -v etcd pg_ctl /usr/lib/postgresql/*/bin/pg_ctl || true
+  local module
+  for module in benchmark libpq libssl libutf8proc; do
+    ! pkg-config --exists "$module" || echo "$module"
+  done
+}
+
+# configure BUILD OPTION...: configures a folder, again only if the options or the optional
+# dependencies have changed. It starts anew if the compiler or the environment has changed, because
+# Meson keeps the first ones.
 configure() {
   local build=$1 again=() program lacking=() output
   shift
@@ -152,7 +163,8 @@ configure() {
  g++ 12 or clang 19, Meson 1.0.1, or later versions of them, and Ninja and pkg-config."
   if ! is_configured "$build"; then
     rm -rf "$build"
-  elif [ "$(cat "$build/casty_options" 2>/dev/null)" != "$*" ]; then
+  elif [ "$(cat "$build/casty_options" 2>/dev/null)" != "$*" ] ||
+    [ "$(cat "$build/casty_found" 2>/dev/null)" != "$(optional_dependencies)" ]; then
     again=(--reconfigure)
   else
     return 0
@@ -163,6 +175,7 @@ configure() {
     end_for_lack "$(grep -o 'casty needs .*' <<<"$output" | tail -n 1 || echo "$output")"
   fi
   echo "$*" >"$build/casty_options"
+  optional_dependencies >"$build/casty_found"
   toolchain >"$build/casty_toolchain"
 }
 

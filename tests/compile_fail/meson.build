@@ -163,6 +163,18 @@ if meson.get_compiler('cpp').get_id() == 'gcc' and meson.get_compiler('cpp').ver
   compile_fail_programs += ['core/await_separately_temporary.cpp']
 endif
 
+# The sample in the suite `first`.
+common_mistakes = [
+  'core/behaviors_foreign_handler.cpp',
+  'core/behaviors_missing_handler.cpp',
+  'core/behaviors_two_handlers.cpp',
+  'core/ref_tell_foreign.cpp',
+  'core/ref_widening.cpp',
+  'core/reply_to_narrowed.cpp',
+  'runtime/system_ask_foreign.cpp',
+  'wire/serializable_function_field.cpp',
+]
+
 foreach program : compile_fail_programs
   test(
     program,
@@ -174,7 +186,7 @@ foreach program : compile_fail_programs
       meson.project_build_root() / 'compile_commands.json',
     ],
     depends: source_path,  # without any target, `meson test` builds all
-    suite: 'compile_fail',
+    suite: program in common_mistakes ? ['compile_fail', 'first'] : 'compile_fail',
     timeout: 60,
   )
 endforeach
