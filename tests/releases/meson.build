@@ -7,16 +7,17 @@ has_postgres_server = libpq.found() and postgres_tools.found()
 release_options = {
   'cpp_args': [test_args, has_postgres_server ? [postgres_args, '-DCASTY_HAS_POSTGRES'] : []],
   'include_directories': [private, include_directories('..')],
-  'dependencies': [casty_ddata_dep, doctest, libpq],
+  'dependencies': [casty_ddata_dep, doctest, libpq, precompiled['unoptimized']],
   'override_options': ['optimization=0'],
 }
-release_bank = static_library('release_bank', 'bank.cpp', kwargs: release_options)
+release_bank = static_library('release_bank', 'bank.cpp', pic: false, kwargs: release_options)
 protocol_samples = static_library(
   'protocol_samples',
   'protocol_5_samples.cpp',
   'protocol_6_samples.cpp',
   'protocol_7_samples.cpp',
   'protocol_samples.cpp',
+  pic: false,
   kwargs: release_options,
 )
 
@@ -166,7 +167,7 @@ if has_postgres_server and is_variable('ledger')
       fs.parent(postgres_tools.full_path()),
       cpp.cmd_array(),
     ],
-    depends: ddata_lib,
+    depends: [ddata_lib, http_lib],
     suite: 'previous',
     is_parallel: false,
     timeout: 1800,

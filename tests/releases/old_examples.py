@@ -26,8 +26,8 @@ LINKED = [f"-L{LIBRARIES}", f"-Wl,-rpath,{LIBRARIES}"]
 LINKED += ["-lcasty-http", "-lcasty-ddata", "-lcasty-cluster", "-lcasty-observe", "-lcasty-core"]
 LINKED += ["-lcrypto", "-lpq", "-lsqlite3", "-lutf8proc", "-pthread"]
 NEEDS_SERVER = ("18_", "26_", "35_")
-# The arguments of each run in one folder, and the end of its output. `node` is only compiled and
-# linked, because it has fixed ports.
+# The arguments of each run in one folder, and the end of its output. `node` and `service` are only
+# compiled and linked, because they have fixed ports.
 TUTORIAL = {
     "day": [([], "egypt: 2\nrome: 2\negypt: 4\n")],
     "stored": [([], "egypt: 2\n"), ([], "egypt: 4\n")],
