@@ -40,13 +40,13 @@ using wallet_context = casty::entity_context<Wallet, WalletEvent>;
 /// Returns the key of the call, or nothing for cash.
 inline std::string begin_authorization(wallet_context& ctx, const Authorize& call) {
   switch (call.means) {
-    case Means::cash:
+    case payment_means::cash:
       return {};
-    case Means::limited:
+    case payment_means::limited:
       return ctx.call(call, century);
-    case Means::expiring:
+    case payment_means::expiring:
       return ctx.call(call, some_days);
-    case Means::faulty:
+    case payment_means::faulty:
       throw std::runtime_error("the payment is faulty");
     default:
       return ctx.call(call);
@@ -56,7 +56,7 @@ inline std::string begin_authorization(wallet_context& ctx, const Authorize& cal
 inline auto wallet_commands(const std::string& release) {
   return casty::on_command<Wallet>(
       [release](wallet_context& ctx, const WalletState& state, const Pay& m) -> Receipt {
-        if (m.means == Means::forged) {
+        if (m.means == payment_means::forged) {
           return casty::rejected(Rejection{release});
         }
         ctx.persist(Paid{m.note, begin_authorization(ctx, {m.note, m.means, release})});
@@ -88,7 +88,8 @@ inline casty::entity_behavior<Wallet> wallet(const std::string& release) {
       [](WalletState& state, const Settled& event) { state.outcomes.push_back(event); },
       [](WalletState&, Padded) {});
   const auto authorize = [release](const Authorize& call, const std::string& key) {
-    if (call.means == Means::expiring || (call.means != Means::card && call.begun_by == release)) {
+    if (call.means == payment_means::expiring ||
+        (call.means != payment_means::card && call.begun_by == release)) {
       throw std::runtime_error("this release leaves the call open");
     }
     return key + ',' + release;
@@ -132,7 +133,7 @@ class hosted_commands {
     return type[name.substr(name.find('/') + 1)];
   }
 
-  static Means read_means(std::istream& words) {
+  static payment_means read_means(std::istream& words) {
     constexpr std::array<std::string_view, 7> names = {"cash",     "card",   "held",  "limited",
                                                        "expiring", "forged", "faulty"};
     std::string name;
@@ -141,11 +142,11 @@ class hosted_commands {
     if (found == names.end()) {
       throw std::invalid_argument("unknown means '" + name + "'");
     }
-    return static_cast<Means>(found - names.begin());
+    return static_cast<payment_means>(found - names.begin());
   }
 
   std::string pay(const std::string& note, std::istream& words) {
-    const Means means = read_means(words);
+    const payment_means means = read_means(words);
     std::vector<casty::future<Receipt>> asks;
     for (std::string name; words >> name;) {
       asks.push_back(system_.ask<Pay>(named(name).once_for(note, timeout), note, means));
@@ -166,7 +167,8 @@ class hosted_commands {
     casty::actor_system system({.workers = 1});
     const auto local = system.spawn(wallet("local").stored_in(journal, "local"));
     system.ask<Pad>(local).within(timeout).get();
-    const Receipt receipt = system.ask<Pay>(local, "local", Means::cash).within(timeout).get();
+    const Receipt receipt =
+        system.ask<Pay>(local, "local", payment_means::cash).within(timeout).get();
     return std::to_string(receipt.value());
   }
 

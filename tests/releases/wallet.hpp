@@ -16,7 +16,7 @@
 
 namespace bank {
 
-enum class Means : std::uint8_t {
+enum class payment_means : std::uint8_t {
   cash,      // needs no call
   card,      // each release answers its call
   held,      // only another release answers its call
@@ -29,7 +29,7 @@ enum class Means : std::uint8_t {
 /// A call to the outside. Its reply is "KEY,RELEASE" of the attempt that has succeeded.
 struct Authorize {
   std::string note;
-  Means means;
+  payment_means means;
   std::string begun_by;  // a release
   using reply = std::string;
 };
@@ -59,7 +59,7 @@ using Receipt = casty::verdict<std::uint64_t, Rejection>;
 
 struct Pay {
   std::string note;
-  Means means;
+  payment_means means;
   casty::reply_to<Receipt> reply_to;
 };
 /// Stores enough events for a default snapshot.
