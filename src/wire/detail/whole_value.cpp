@@ -34,23 +34,44 @@ class outer_value {
   throw error(errc::bad_argument, std::string(kind.name) + " cannot be encoded: " + reason);
 }
 
+[[gnu::always_inline]] inline void write_with(output_archive& archive,
+                                              const output_archive::value_state& state,
+                                              const value_kind& kind, value_writer write,
+                                              const void* value) {
+  const outer_value outer(archive);
+  archive.value() = state;
+  try {
+    write(archive, value);
+  } catch (const cereal::Exception& failure) {
+    throw_not_encoded(kind, failure.what());
+  }
+}
+
+// Null until the thread has constructed its archive.
+__attribute__((tls_model("initial-exec"))) constinit thread_local output_archive* ready_output =
+    nullptr;
+
+// Not inline, so that `write_value` need not save its arguments around a constructor.
+[[gnu::noinline]] void construct_and_write(const output_archive::value_state& state,
+                                           const value_kind& kind, value_writer write,
+                                           const void* value) {
+  if (kind.needs_new_archive) {
+    output_archive archive;
+    write_with(archive, state, kind, write, value);
+  } else {
+    ready_output = &archive_of_thread<output_archive>();
+    write_with(*ready_output, state, kind, write, value);
+  }
+}
+
 }  // namespace
 
 void write_value(const output_archive::value_state& state, const value_kind& kind,
                  value_writer write, const void* value) {
-  try {
-    if (kind.needs_new_archive) {
-      output_archive archive;
-      archive.value() = state;
-      write(archive, value);
-    } else {
-      auto& archive = archive_of_thread<output_archive>();
-      const outer_value outer(archive);
-      archive.value() = state;
-      write(archive, value);
-    }
-  } catch (const cereal::Exception& failure) {
-    throw_not_encoded(kind, failure.what());
+  if (kind.needs_new_archive || ready_output == nullptr) {
+    construct_and_write(state, kind, write, value);
+  } else {
+    write_with(*ready_output, state, kind, write, value);
   }
 }
 
