@@ -131,6 +131,7 @@ public_headers = [
   'casty/wire/schema_lock.hpp',
   'casty/wire/serializable.hpp',
   'casty/wire/detail/cereal_functions.hpp',
+  'casty/wire/detail/precompiled_maker.hpp',
   'casty/wire/detail/shapes.hpp',
   'casty/wire/detail/whole_value.hpp',
   'casty/wire/detail/sorted_tables.hpp',

@@ -4,7 +4,8 @@
 /// tests/precompiled/meson.build precompiles them. No source file includes this header, or may
 /// rely on it.
 #pragma once
-// See casty/precompiled.hpp. The fully optimized units still show the warnings in these headers.
+// Before g++ 15, a precompiled header loses the pragmas that turn warnings off. A system header
+// needs none. The fully optimized units still show the warnings in these headers.
 #pragma GCC system_header
 
 #include "casty/precompiled.hpp"

@@ -3,12 +3,10 @@
 ///
 /// Include this file from a header of your own, and precompile that header.
 #pragma once
-// Before g++ 15, a precompiled header loses the pragmas that turn warnings off in casty's
-// templates. A system header does not need these pragmas.
-#if !defined(__clang__) && __GNUC__ < 15
-#pragma GCC system_header
-#endif
 
+// This must come before any other header that includes the codec.
+#include "casty/wire/detail/precompiled_maker.hpp"
+// The headers of a service:
 #include "casty/cluster.hpp"      // IWYU pragma: export
 #include "casty/http.hpp"         // IWYU pragma: export
 #include "casty/persistence.hpp"  // IWYU pragma: export

@@ -54,6 +54,16 @@ if shared and libcrypto.found() and libssl.found()
   )
 endif
 
+if has_cluster and cpp.get_id() == 'gcc'
+  test(
+    'precompiled',
+    python,
+    args: [files('precompiled.py'), meson.project_build_root() / 'compile_commands.json', cpp.cmd_array()],
+    suite: 'install',
+    timeout: 300,
+  )
+endif
+
 meson_program = find_program('meson').full_path()
 test('getting', python, args: [files('getting.py'), meson_program], suite: 'install', timeout: 300)
 test(
