@@ -145,8 +145,8 @@ std::optional<response> dispatcher::send(const admitted_request& request, std::s
     wire::detail::value_reading reading(kind, std::as_bytes(std::span(bytes)),
                                         wire::missing_fields::refused, wire::detail::origin::peer,
                                         nullptr, nullptr);
-    wire::input_archive& fields = reading.archive();
-    (to.options.is_event_sourced ? to.typed.ask_once : to.typed.ask_plainly)(fields, call);
+    const auto ask = to.options.is_event_sourced ? to.typed.ask_once : to.typed.ask_plainly;
+    ask(reading.archive(), call);
     return std::nullopt;
   } catch (const json_error& mistake) {
     return response_of(

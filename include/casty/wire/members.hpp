@@ -55,7 +55,9 @@ void save(output&, const cereal::BinaryData<Number>&);
 /// A type that cereal can write, through functions of the type or through those of cereal.
 template <class Type>
 concept known_to_cereal =
-    (detail::has_free_save<probing::output, Type> ||
+    // Not `has_free_save`: after a failed lookup, clang would also try the `save` of this
+    // namespace, which depends on this concept. clang 22 caches the wrong result of that recursion.
+    (cereal::traits::has_non_member_save<Type, probing::output>::value ||
      detail::has_other_writer<probing::output, Type> ||
      cereal::traits::is_specialized<Type, probing::output>::value) &&
     cereal::traits::is_output_serializable<Type, probing::output>::value;
