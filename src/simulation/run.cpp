@@ -181,7 +181,8 @@ chosen running::fewest(chosen faults, const failure& original) const {
 
 std::string running::report_text(const chosen& faults) const {
   std::string text = "\n  " + std::to_string(faults.size()) + " of its " +
-                     std::to_string(plan_.size()) + " faults are enough for that";
+                     std::to_string(plan_.size()) + " faults " +
+                     (faults.size() == 1 ? "is" : "are") + " enough for that";
   for (const std::size_t each : faults) {
     text += "\n    " + to_string(plan_[each]);
   }
