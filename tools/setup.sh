@@ -174,6 +174,8 @@ configure() {
     # A dependency that is missing gives one error. Other failures need their context.
     end_for_lack "$(grep -o 'casty needs .*' <<<"$output" | tail -n 1 || echo "$output")"
   fi
+  # After --reconfigure, Ninja runs Meson once more, and would print all of its output.
+  [ ${#again[@]} -eq 0 ] || quietly ninja -C "$build" build.ninja
   echo "$*" >"$build/casty_options"
   optional_dependencies >"$build/casty_found"
   toolchain >"$build/casty_toolchain"
