@@ -23,6 +23,8 @@ public_headers = [
   'casty/core/handlers.hpp',
   'casty/core/joined.hpp',
   'casty/core/detail/deferred_replies.hpp',
+  'casty/core/detail/diagnostic.hpp',
+  'casty/core/detail/warning.hpp',
   'casty/core/detail/fencing_token.hpp',
   'casty/core/detail/identified_request.hpp',
   'casty/core/detail/interceptor.hpp',

@@ -2,13 +2,7 @@
 /// Deprecated names and conversions of the core. See docs/upgrading.md.
 #pragma once
 
-// A warning from a template. g++ omits deprecations within installed headers, but not `warning`.
-#if defined(__clang__)
-#define CASTY_DEPRECATED_USE(text) [[deprecated(text)]]
-#else
-#define CASTY_DEPRECATED_USE(text) \
-  [[deprecated(text), gnu::warning("deprecated: " text), gnu::noipa]]
-#endif
+#include "casty/core/detail/warning.hpp"
 
 // g++ 12 would also warn about code that only initializes a struct which contains the field.
 #if defined(__clang__)
@@ -31,24 +25,39 @@ template <class Reply>
 inline constexpr bool has_old_names = false;
 
 template <class Message, class Number>
-CASTY_DEPRECATED_USE("the number may not fit the field of the message; convert it explicitly")
-void narrow_number_for_field() noexcept {}
+struct narrow_number_for_field {
+  template <class...>
+  [[deprecated("the number may not fit the field of the message; convert it explicitly")]]
+  static constexpr void warning() {}
+};
 
 template <class Reply, class Value>
-CASTY_DEPRECATED_USE("the value may not fit the reply; convert it explicitly")
-void narrow_value_for_reply() noexcept {}
+struct narrow_value_for_reply {
+  template <class...>
+  [[deprecated("the value may not fit the reply; convert it explicitly")]]
+  static constexpr void warning() {}
+};
 
 template <class Message, class State>
-CASTY_DEPRECATED_USE("the handler can change only a copy of the state; take it by reference")
-void pass_copy_of_state() noexcept {}
+struct pass_copy_of_state {
+  template <class...>
+  [[deprecated("the handler can change only a copy of the state; take it by reference")]]
+  static constexpr void warning() {}
+};
 
 template <class... Listed>
-CASTY_DEPRECATED_USE("a protocol within protocol<> counts as one message; use casty::joined")
-void list_protocol_as_message() noexcept {}
+struct list_protocol_as_message {
+  template <class...>
+  [[deprecated("a protocol within protocol<> counts as one message; use casty::joined")]]
+  static constexpr void warning() {}
+};
 
 template <class Message, unsigned Position>
-CASTY_DEPRECATED_USE("a field of the message is left out, and has no default; pass its value")
-void leave_out_field() noexcept {}
+struct leave_out_field {
+  template <class...>
+  [[deprecated("a field of the message is left out, and has no default; pass its value")]]
+  static constexpr void warning() {}
+};
 
 }  // namespace detail
 
@@ -67,5 +76,3 @@ using answer_of [[deprecated("use casty::reply_of")]] =
     typename detail::reply_or_none<Message>::type;
 
 }  // namespace casty
-
-#undef CASTY_DEPRECATED_USE

@@ -142,7 +142,7 @@ constexpr decltype(auto) pass_field(Argument&& argument) {
   } else if constexpr (fits_at<Message, converted, Position, positions, Arguments...>) {
     return converted{argument};
   } else {
-    detail::narrow_number_for_field<Message, std::remove_cvref_t<Argument>>();
+    detail::warn<narrow_number_for_field<Message, std::remove_cvref_t<Argument>>>();
     return narrowed{argument};
   }
 }

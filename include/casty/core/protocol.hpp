@@ -86,7 +86,7 @@ struct accuse_repeated<meta::type_list<Found...>, First, Rest...>
 // `used` instantiates the function with its class, which gives the warning.
 template <class... Messages>
 struct nesting_protocol : legal_protocol {
-  [[gnu::used]] static void warn() noexcept { detail::list_protocol_as_message<Messages...>(); }
+  [[gnu::used]] static void warn() { detail::warn<list_protocol_as_message<Messages...>>(); }
 };
 
 template <bool HoldsMessages, bool Distinct, class... Messages>

@@ -105,7 +105,7 @@ class reply_to {
     } else if constexpr (!detail::is_number<Value> && requires { Reply{std::declval<Value>()}; }) {
       tell(Reply{std::forward<Value>(value)});
     } else {
-      detail::narrow_value_for_reply<Reply, std::remove_cvref_t<Value>>();
+      detail::warn<detail::narrow_value_for_reply<Reply, std::remove_cvref_t<Value>>>();
       if constexpr (detail::is_number<Value> || std::is_enum_v<std::remove_cvref_t<Value>>) {
         tell(detail::checked_number<reply_to, Reply>(+value));
       } else {

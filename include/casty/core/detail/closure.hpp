@@ -175,7 +175,7 @@ template <class Protocol, class Message, class State, class Handler>
   using parameter = typename form::parameter;
   auto& message = detail::payload_of<Message>(now.message);
   if constexpr (form::copies_state) {
-    detail::pass_copy_of_state<Message, State>();
+    detail::warn<pass_copy_of_state<Message, State>>();
   }
   if constexpr (!form::takes_context && !form::takes_state) {
     return settles::settle(handler(static_cast<parameter&&>(message)), state, now, access);

@@ -62,7 +62,7 @@ struct delivery_writer {
           detail::entity_request<Message>(nobody, std::forward<Fields>(fields)...));
     } else {
       if constexpr (lacks_default<Message, sizeof...(Fields)>) {
-        detail::leave_out_field<Message, sizeof...(Fields) + 1>();
+        detail::warn<leave_out_field<Message, sizeof...(Fields) + 1>>();
       }
       return detail::store_message(detail::built<Message>([&](void* storage) {
         detail::build_message<Message>(storage, std::forward<Fields>(fields)...);
