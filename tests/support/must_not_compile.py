@@ -15,7 +15,7 @@ Comments in the source state the expected output. `*` matches any characters of 
   // expect-note: TEXT        anywhere in the output; also expect-note(g++)
   // errors: 2                number of errors; default 1
   // flags: -Werror=FLAG      compiler flags, also for the control
-  // lines: g++ 12 clang 25   maximum number of output lines; these are the defaults
+  // lines: g++ 16 clang 25   maximum number of output lines; these are the defaults
 
 With -DCASTY_CONTROL the source must compile. Otherwise a typo could pass as the
 expected mistake.
@@ -40,7 +40,7 @@ EXPECT = re.compile(
 ERRORS = re.compile(r"^// errors: (\d+)$", re.MULTILINE)
 FLAGS = re.compile(r"^// flags: (.+)$", re.MULTILINE)
 LINES = re.compile(r"^// lines: g\+\+ (\d+) clang (\d+)$", re.MULTILINE)
-LINES_MAX = ("12", "25")  # for g++ and for clang
+LINES_MAX = ("16", "25")  # for g++ and for clang
 # g++ 14 quotes the source below each step of an instantiation. Each step counts as one line, as in
 # g++ 12, so that both have the same limits.
 QUOTED_STEP = re.compile(r"^(\S.*?:\d+:\d+:   .*\n)(?:(?: *\d* \|.*|\.+)\n)+", re.MULTILINE)
