@@ -9,6 +9,7 @@
 // These headers come first, in this order: errors in them then have a short chain of includes.
 #include "casty/core/detail/envelope.hpp"  // IWYU pragma: keep
 #include "casty/core/field_numbers.hpp"    // IWYU pragma: keep
+#include "casty/core/handler_errors.hpp"   // IWYU pragma: export
 #include "casty/core/protocol.hpp"         // IWYU pragma: export
 #include "casty/core/ref.hpp"              // IWYU pragma: export
 #include "casty/core/request.hpp"          // IWYU pragma: export

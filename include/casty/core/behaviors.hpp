@@ -15,7 +15,11 @@ namespace casty {
 /// Diagnostic for a `behaviors::setup` whose factory does not take the context of this protocol,
 /// does not return a behavior of this protocol, or is a `mutable` lambda.
 template <class Protocol>
-struct setup_must_take_the_context_and_give_a_behavior_of;
+struct setup_must_take_the_context_and_give_a_behavior_of : detail::diagnostic {
+  static_assert(detail::is_free_of<setup_must_take_the_context_and_give_a_behavior_of>,
+                "casty::behaviors::setup: the factory has the wrong form; take "
+                "actor_context<Protocol>&, return behavior<Protocol>, and do not make it mutable");
+};
 
 namespace detail {
 

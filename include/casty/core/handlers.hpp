@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "casty/core/behavior.hpp"
+#include "casty/core/handler_errors.hpp"  // IWYU pragma: export
 #include "casty/core/protocol.hpp"
 #include "casty/core/task.hpp"
 
@@ -19,63 +20,6 @@ class command_context;
 
 /// Takes the place of the state for handlers that do not share one.
 struct no_state {};
-
-// diagnostic
-/// Diagnostic for a behavior whose handlers do not match its protocol. The problems follow the
-/// protocol.
-template <class Protocol, class... Problems>
-struct handlers_do_not_fit;
-
-/// Problem: the message has no handler. Add one, name the message in `behaviors::ignore`, or add
-/// `behaviors::otherwise`.
-template <class Message>
-struct no_handler_for;
-/// Problem: the message has more than one handler. Remove all but one.
-template <class Message>
-struct more_than_one_handler_for;
-/// Problem: there is more than one `behaviors::otherwise`. Remove all but one.
-struct more_than_one_otherwise;
-/// Problem: the message of a handler is not in the protocol. Types must match exactly: `double`
-/// does not match `int`.
-template <class Message>
-struct handler_outside_the_protocol_for;
-
-// diagnostic
-/// Diagnostic for a handler that takes its message as `auto`. Name the type of the message, or use
-/// `behaviors::otherwise` for all remaining messages.
-template <class Protocol>
-struct handler_must_name_its_message_not_auto;
-// diagnostic
-/// Diagnostic for a handler with an unsupported result type, or with none.
-template <class Message, class Result>
-struct handler_must_return_same_or_a_behavior;
-// diagnostic
-/// Diagnostic for a `mutable` lambda. Each handler has its own copy of the captures, so other
-/// handlers would not see the change. Use `behaviors::with_state`.
-template <class Message>
-struct handler_has_mutable_captures_use_with_state;
-// diagnostic
-/// Diagnostic for a handler that takes `Message&`. Take the message by value, `const&` or `&&`.
-template <class Message>
-struct handler_takes_message_by_mutable_reference;
-// diagnostic
-/// Diagnostic for a handler with wrong arguments before the message. Allowed are the context of
-/// this protocol and the state, in this order.
-template <class Message, class... Arguments>
-struct handler_must_take_context_then_state_then;
-// diagnostic
-/// Diagnostic for a handler outside of `on_command` that takes a `command_context`.
-template <class Message>
-struct command_context_is_only_for_on_command;
-// diagnostic
-/// Diagnostic for a `behaviors::otherwise` with an unsupported result type, or with none.
-template <class Result>
-struct otherwise_must_return_same_or_a_behavior;
-// diagnostic
-/// Diagnostic for a `behaviors::otherwise` with wrong arguments. Its handler takes nothing or the
-/// context of this protocol, and is not a `mutable` lambda.
-template <class Protocol>
-struct otherwise_takes_nothing_or_the_context_of;
 
 namespace detail {
 

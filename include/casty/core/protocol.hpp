@@ -5,6 +5,7 @@
 #include <type_traits>
 
 #include "casty/core/deprecated.hpp"
+#include "casty/core/detail/diagnostic.hpp"
 #include "casty/meta/type_list.hpp"
 
 namespace casty {
@@ -32,13 +33,21 @@ concept message =
 // diagnostic
 /// Diagnostic for a protocol that lists a message more than once.
 template <class... Repeated>
-struct protocol_repeats;
+struct protocol_repeats : detail::diagnostic {
+  static_assert(detail::is_free_of<protocol_repeats>,
+                "casty::protocol: a message is listed more than once; list it once, or combine "
+                "protocols with casty::joined");
+};
 
 // diagnostic
 /// Diagnostic for a protocol with types that cannot be sent: references, pointers, const types, or
 /// types that cannot be moved.
 template <class... NotMessages>
-struct protocol_holds_what_is_no_message;
+struct protocol_holds_what_is_no_message : detail::diagnostic {
+  static_assert(detail::is_free_of<protocol_holds_what_is_no_message>,
+                "casty::protocol: a listed type cannot be a message; list movable types that are "
+                "not const, references, pointers or arrays");
+};
 
 namespace detail {
 

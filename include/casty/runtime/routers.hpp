@@ -20,7 +20,11 @@ namespace casty {
 /// Diagnostic for a pool whose argument is neither a behavior nor a factory
 /// `(unsigned) -> behavior`.
 template <class Given>
-struct pool_needs_a_behavior_or_a_factory_by_index;
+struct pool_needs_a_behavior_or_a_factory_by_index : detail::diagnostic {
+  static_assert(detail::is_free_of<pool_needs_a_behavior_or_a_factory_by_index>,
+                "casty::behaviors::pool: the argument does not give a routee; pass a behavior, "
+                "or a factory (unsigned) -> behavior");
+};
 
 /// Options of `behaviors::pool`.
 template <class Protocol>

@@ -62,16 +62,30 @@ inline constexpr broadcast_t<Messages...> broadcast{};
 /// Diagnostic for a consistent hash without a function for the listed messages, or with one whose
 /// result is neither a number nor a text.
 template <class Protocol, class... Messages>
-struct consistent_hash_lacks_a_key_for;
+struct consistent_hash_lacks_a_key_for : detail::diagnostic {
+  static_assert(detail::is_free_of<consistent_hash_lacks_a_key_for>,
+                "casty::routing::consistent_hash: a message has no key; add a function that "
+                "takes the message and returns an integer, an enumerator or a string");
+};
+
 // diagnostic
 /// Diagnostic for a broadcast of messages that are not in the protocol, or that cannot be copied.
 template <class Protocol, class... Messages>
-struct broadcast_needs_copyable_messages_of;
+struct broadcast_needs_copyable_messages_of : detail::diagnostic {
+  static_assert(detail::is_free_of<broadcast_needs_copyable_messages_of>,
+                "casty::routing::broadcast: a message cannot be copied or is not in the "
+                "protocol; list only copyable messages of the protocol");
+};
+
 // diagnostic
 /// Diagnostic for a group with `least_loaded`. The routees of a group may run on any thread, so the
 /// router cannot read the load of their mailboxes.
 template <class Protocol>
-struct a_group_cannot_see_loads_use_a_pool;
+struct a_group_cannot_see_loads_use_a_pool : detail::diagnostic {
+  static_assert(detail::is_free_of<a_group_cannot_see_loads_use_a_pool>,
+                "casty::routing::least_loaded: a group cannot read the load of its routees; use "
+                "a pool, or another strategy");
+};
 
 namespace detail {
 

@@ -1,4 +1,5 @@
-// expect: handler_must_take_context_then_state_then<Deposit, Account>
+// expect: casty::behaviors: a handler has unsupported parameters
+// expect-note: handler_must_take_context_then_state_then<Deposit, Account>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

@@ -1,4 +1,5 @@
-// expect: handler_must_name_its_message_not_auto<Account>
+// expect: casty::behaviors: a handler takes its message as auto
+// expect-note: handler_must_name_its_message_not_auto<Account>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

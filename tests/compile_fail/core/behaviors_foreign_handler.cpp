@@ -1,5 +1,6 @@
-// expect: handlers_do_not_fit<Meter, casty::no_handler_for<int>,
-// casty::handler_outside_the_protocol_for<double>
+// expect: casty::behaviors: a message has no handler
+// expect-note: handlers_do_not_fit<Meter, casty::no_handler_for<int>,
+// expect-note: casty::handler_outside_the_protocol_for<double>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

@@ -1,4 +1,5 @@
-// expect: handlers_do_not_fit<Account, casty::handler_outside_the_protocol_for<Audit>
+// expect: casty::behaviors: a handled or ignored message is not in the protocol
+// expect-note: handlers_do_not_fit<Account, casty::handler_outside_the_protocol_for<Audit>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

@@ -1,4 +1,5 @@
-// expect: handlers_do_not_fit<Account, casty::no_handler_for<Withdraw>
+// expect: casty::behaviors: a message has no handler
+// expect-note: handlers_do_not_fit<Account, casty::no_handler_for<Withdraw>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

@@ -1,4 +1,5 @@
-// expect: handler_has_mutable_captures_use_with_state<Deposit>
+// expect: casty::behaviors: a handler is mutable
+// expect-note: handler_has_mutable_captures_use_with_state<Deposit>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

@@ -1,4 +1,5 @@
-// expect: handler_takes_message_by_mutable_reference<Deposit>
+// expect: casty::behaviors: a handler takes its message by mutable reference
+// expect-note: handler_takes_message_by_mutable_reference<Deposit>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

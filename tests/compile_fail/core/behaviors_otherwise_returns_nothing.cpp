@@ -1,4 +1,5 @@
-// expect: otherwise_must_return_same_or_a_behavior<void>
+// expect: casty::behaviors::otherwise: the handler has an unsupported result
+// expect-note: otherwise_must_return_same_or_a_behavior<void>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

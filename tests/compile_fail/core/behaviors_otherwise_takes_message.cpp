@@ -1,4 +1,5 @@
-// expect: otherwise_takes_nothing_or_the_context_of<Account>
+// expect: casty::behaviors::otherwise: the handler cannot be called
+// expect-note: otherwise_takes_nothing_or_the_context_of<Account>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

@@ -1,4 +1,5 @@
-// expect: setup_must_take_the_context_and_give_a_behavior_of<Account>
+// expect: casty::behaviors::setup: the factory has the wrong form
+// expect-note: setup_must_take_the_context_and_give_a_behavior_of<Account>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

@@ -1,4 +1,5 @@
-// expect: handlers_do_not_fit<Account, casty::more_than_one_handler_for<Deposit>
+// expect: casty::behaviors: a message has more than one handler
+// expect-note: handlers_do_not_fit<Account, casty::more_than_one_handler_for<Deposit>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

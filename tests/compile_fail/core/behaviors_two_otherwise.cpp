@@ -1,4 +1,5 @@
-// expect: handlers_do_not_fit<Account, casty::more_than_one_otherwise>
+// expect: casty::behaviors::otherwise: a behavior has more than one
+// expect-note: handlers_do_not_fit<Account, casty::more_than_one_otherwise>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

@@ -1,4 +1,5 @@
-// expect: handler_must_return_same_or_a_behavior<Deposit, Till>
+// expect: casty::behaviors: a handler has an unsupported result
+// expect-note: handler_must_return_same_or_a_behavior<Deposit, Till>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

@@ -1,4 +1,5 @@
-// expect: protocol_repeats<Deposit>
+// expect: casty::protocol: a message is listed more than once
+// expect-note: protocol_repeats<Deposit>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

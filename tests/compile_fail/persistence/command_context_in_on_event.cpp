@@ -1,4 +1,5 @@
-// expect: command_context_is_only_for_on_command<Deposited>
+// expect: casty::command_context: only the handlers of on_command can take it
+// expect-note: command_context_is_only_for_on_command<Deposited>
 #include "../support/ledger_events.hpp"
 
 using context = casty::command_context<Deposit>;

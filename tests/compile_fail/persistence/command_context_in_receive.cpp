@@ -1,4 +1,5 @@
-// expect: command_context_is_only_for_on_command<Deposit>
+// expect: casty::command_context: only the handlers of on_command can take it
+// expect-note: command_context_is_only_for_on_command<Deposit>
 #include "casty/persistence.hpp"
 
 #include "../support/bank.hpp"

@@ -1,4 +1,5 @@
-// expect: no_handler_for<casty::answered<Mail>
+// expect: casty::behaviors: a message has no handler
+// expect-note: no_handler_for<casty::answered<Mail>
 #include "../support/short_entity.hpp"
 
 #ifdef CASTY_CONTROL

@@ -1,4 +1,5 @@
-// expect: handlers_do_not_fit<Events, casty::no_handler_for<Withdrawn>
+// expect: casty::behaviors: a message has no handler
+// expect-note: handlers_do_not_fit<Events, casty::no_handler_for<Withdrawn>
 #include "../support/ledger_events.hpp"
 
 struct Events : casty::protocol<Deposited, Withdrawn> {};

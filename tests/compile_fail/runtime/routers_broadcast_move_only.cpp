@@ -1,4 +1,5 @@
-// expect: broadcast_needs_copyable_messages_of<Post, Parcel, Deposit>
+// expect: casty::routing::broadcast: a message cannot be copied or is not in the protocol
+// expect-note: broadcast_needs_copyable_messages_of<Post, Parcel, Deposit>
 #include <memory>
 
 #include "casty/actor.hpp"

@@ -1,4 +1,5 @@
-// expect: a_group_cannot_see_loads_use_a_pool<Account>
+// expect: casty::routing::least_loaded: a group cannot read the load of its routees
+// expect-note: a_group_cannot_see_loads_use_a_pool<Account>
 #include "casty/actor.hpp"
 #include "casty/runtime/routers.hpp"
 

@@ -1,4 +1,5 @@
-// expect: consistent_hash_lacks_a_key_for<Account, Withdraw, GetBalance>
+// expect: casty::routing::consistent_hash: a message has no key
+// expect-note: consistent_hash_lacks_a_key_for<Account, Withdraw, GetBalance>
 #include "casty/actor.hpp"
 #include "casty/runtime/routers.hpp"
 

@@ -1,4 +1,5 @@
-// expect: pool_needs_a_behavior_or_a_factory_by_index<
+// expect: casty::behaviors::pool: the argument does not give a routee
+// expect-note: pool_needs_a_behavior_or_a_factory_by_index<
 #include "casty/actor.hpp"
 #include "casty/runtime/routers.hpp"
 

@@ -1,5 +1,5 @@
 /// @file
-/// Compile errors for handlers that do not fit their protocol: one undefined type that names the
+/// Selects the compile error for handlers that do not fit their protocol: one type that names the
 /// messages. Instantiated only after the handlers are known not to fit.
 #pragma once
 

@@ -1,0 +1,136 @@
+/// @file
+/// Compile errors for handlers that are invalid, or that do not match their protocol.
+#pragma once
+
+#include "casty/core/detail/diagnostic.hpp"
+
+namespace casty {
+
+/// Problem: the message has no handler. Add one, name the message in `behaviors::ignore`, or add
+/// `behaviors::otherwise`.
+template <class Message>
+struct no_handler_for;
+/// Problem: the message has more than one handler. Remove all but one.
+template <class Message>
+struct more_than_one_handler_for;
+/// Problem: there is more than one `behaviors::otherwise`. Remove all but one.
+struct more_than_one_otherwise;
+/// Problem: the message of a handler is not in the protocol. Types must match exactly: `double`
+/// does not match `int`.
+template <class Message>
+struct handler_outside_the_protocol_for;
+
+// diagnostic
+/// Diagnostic for a behavior whose handlers do not match its protocol. The problems follow the
+/// protocol, and the text of the error explains the first of them.
+template <class Protocol, class... Problems>
+struct handlers_do_not_fit;
+
+template <class Protocol, class Message, class... More>
+struct handlers_do_not_fit<Protocol, no_handler_for<Message>, More...> : detail::diagnostic {
+  static_assert(detail::is_free_of<handlers_do_not_fit>,
+                "casty::behaviors: a message has no handler; add one, or list the message in "
+                "behaviors::ignore");
+};
+
+template <class Protocol, class Message, class... More>
+struct handlers_do_not_fit<Protocol, more_than_one_handler_for<Message>, More...>
+    : detail::diagnostic {
+  static_assert(detail::is_free_of<handlers_do_not_fit>,
+                "casty::behaviors: a message has more than one handler; keep only one, and note "
+                "that behaviors::ignore counts as a handler");
+};
+
+template <class Protocol, class Message, class... More>
+struct handlers_do_not_fit<Protocol, handler_outside_the_protocol_for<Message>, More...>
+    : detail::diagnostic {
+  static_assert(detail::is_free_of<handlers_do_not_fit>,
+                "casty::behaviors: a handled or ignored message is not in the protocol; add it "
+                "to the protocol, or name the exact type that the protocol lists");
+};
+
+template <class Protocol>
+struct handlers_do_not_fit<Protocol, more_than_one_otherwise> : detail::diagnostic {
+  static_assert(detail::is_free_of<handlers_do_not_fit>,
+                "casty::behaviors::otherwise: a behavior has more than one; remove all but the "
+                "last");
+};
+
+// diagnostic
+/// Diagnostic for a handler that takes its message as `auto`. Name the type of the message, or use
+/// `behaviors::otherwise` for all remaining messages.
+template <class Protocol>
+struct handler_must_name_its_message_not_auto : detail::diagnostic {
+  static_assert(detail::is_free_of<handler_must_name_its_message_not_auto>,
+                "casty::behaviors: a handler takes its message as auto; name the type of the "
+                "message, or use behaviors::otherwise for all remaining messages");
+};
+
+// diagnostic
+/// Diagnostic for a handler with an unsupported result type, or with none.
+template <class Message, class Result>
+struct handler_must_return_same_or_a_behavior : detail::diagnostic {
+  static_assert(detail::is_free_of<handler_must_return_same_or_a_behavior>,
+                "casty::behaviors: a handler has an unsupported result; return behaviors::same, "
+                "a behavior of the same protocol, a task of that behavior, or a state that can "
+                "be assigned");
+};
+
+// diagnostic
+/// Diagnostic for a `mutable` lambda. Each handler has its own copy of the captures, so other
+/// handlers would not see the change. Use `behaviors::with_state`.
+template <class Message>
+struct handler_has_mutable_captures_use_with_state : detail::diagnostic {
+  static_assert(detail::is_free_of<handler_has_mutable_captures_use_with_state>,
+                "casty::behaviors: a handler is mutable, but other handlers would not see its "
+                "changes; keep the data in behaviors::with_state");
+};
+
+// diagnostic
+/// Diagnostic for a handler that takes `Message&`. Take the message by value, `const&` or `&&`.
+template <class Message>
+struct handler_takes_message_by_mutable_reference : detail::diagnostic {
+  static_assert(detail::is_free_of<handler_takes_message_by_mutable_reference>,
+                "casty::behaviors: a handler takes its message by mutable reference; take it by "
+                "value, const& or &&");
+};
+
+// diagnostic
+/// Diagnostic for a handler with wrong arguments before the message. Allowed are the context of
+/// this protocol and the state, in this order.
+template <class Message, class... Arguments>
+struct handler_must_take_context_then_state_then : detail::diagnostic {
+  static_assert(detail::is_free_of<handler_must_take_context_then_state_then>,
+                "casty::behaviors: a handler has unsupported parameters; write "
+                "([actor_context<Protocol>&,] [State&,] Message), in this order");
+};
+
+// diagnostic
+/// Diagnostic for a handler outside of `on_command` that takes a `command_context`.
+template <class Message>
+struct command_context_is_only_for_on_command : detail::diagnostic {
+  static_assert(detail::is_free_of<command_context_is_only_for_on_command>,
+                "casty::command_context: only the handlers of on_command can take it; remove the "
+                "parameter, or take an actor_context in an ordinary behavior");
+};
+
+// diagnostic
+/// Diagnostic for a `behaviors::otherwise` with an unsupported result type, or with none.
+template <class Result>
+struct otherwise_must_return_same_or_a_behavior : detail::diagnostic {
+  static_assert(detail::is_free_of<otherwise_must_return_same_or_a_behavior>,
+                "casty::behaviors::otherwise: the handler has an unsupported result; return "
+                "behaviors::same, behaviors::unhandled or a behavior");
+};
+
+// diagnostic
+/// Diagnostic for a `behaviors::otherwise` with wrong arguments. Its handler takes nothing or the
+/// context of this protocol, and is not a `mutable` lambda.
+template <class Protocol>
+struct otherwise_takes_nothing_or_the_context_of : detail::diagnostic {
+  static_assert(detail::is_free_of<otherwise_takes_nothing_or_the_context_of>,
+                "casty::behaviors::otherwise: the handler cannot be called; take nothing or only "
+                "the context, and do not make it mutable");
+};
+
+}  // namespace casty
