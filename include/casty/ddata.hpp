@@ -5,7 +5,7 @@
 /// Includes cereal.
 #pragma once
 
-#include "casty/meta/requirements.hpp"
+#include "casty/wire/detail/requirements.hpp"
 
 #ifdef CASTY_REQUIREMENTS_MET
 

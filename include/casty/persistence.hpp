@@ -3,7 +3,7 @@
 /// takes long to compile.
 #pragma once
 
-#include "casty/meta/requirements.hpp"
+#include "casty/wire/detail/requirements.hpp"
 
 #ifdef CASTY_REQUIREMENTS_MET
 

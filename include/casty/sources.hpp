@@ -2,7 +2,7 @@
 /// Includes the actor API and sources: typed streams with backpressure, also between nodes.
 #pragma once
 
-#include "casty/meta/requirements.hpp"
+#include "casty/wire/detail/requirements.hpp"
 
 #ifdef CASTY_REQUIREMENTS_MET
 
