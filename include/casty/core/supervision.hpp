@@ -7,6 +7,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "casty/core/detail/diagnostic.hpp"
 #include "casty/core/detail/shared_function.hpp"
 #include "casty/core/duration.hpp"
 
@@ -25,7 +26,11 @@ enum class directive : std::uint8_t {
 /// Diagnostic for a `decide` with a clause that does not take one exception, or does not return a
 /// `casty::directive`.
 template <class... Clauses>
-struct clause_must_take_an_exception_and_give_a_directive;
+struct clause_must_take_an_exception_and_give_a_directive : detail::diagnostic {
+  static_assert(detail::is_free_of<clause_must_take_an_exception_and_give_a_directive>,
+                "casty::decide: a clause has the wrong signature; take one exception of a named "
+                "type, not auto, and return a casty::directive");
+};
 
 namespace detail {
 

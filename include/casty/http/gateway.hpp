@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "casty/core/detail/diagnostic.hpp"
 #include "casty/http/detail/typed_route.hpp"
 #include "casty/sharding/entity_type.hpp"
 
@@ -20,11 +21,20 @@ namespace casty {
 // diagnostic
 /// Diagnostic for `expose` with a message that the entities do not accept.
 template <class Message, class Protocol>
-struct exposed_message_is_not_in_the_protocol;
+struct exposed_message_is_not_in_the_protocol : detail::diagnostic {
+  static_assert(detail::is_free_of<exposed_message_is_not_in_the_protocol>,
+                "casty::expose: the entities do not accept this message; add it to their "
+                "protocol, or do not expose it");
+};
+
 // diagnostic
 /// Diagnostic for `expose` with a message that has no reply. Give it a `reply_to<casty::done>`.
 template <class Message>
-struct exposed_message_needs_a_reply_to;
+struct exposed_message_needs_a_reply_to : detail::diagnostic {
+  static_assert(detail::is_free_of<exposed_message_needs_a_reply_to>,
+                "casty::expose: the message is not a request; give it exactly one reply_to, such "
+                "as reply_to<casty::done>");
+};
 
 struct http_options {
   std::uint16_t port = 0;          ///< 0 selects a free one
@@ -92,11 +102,11 @@ class http_gateway {
   template <class Protocol, class Message, bool HasPlainAsk = false>
   [[nodiscard]] static detail::http_route route_of() {
     if constexpr (!accepts<Protocol, Message>) {
-      return exposed_message_is_not_in_the_protocol<Message, Protocol>::see();
+      exposed_message_is_not_in_the_protocol<Message, Protocol>::see();
     } else if constexpr (!request<Message>) {
-      return exposed_message_needs_a_reply_to<Message>::see();
+      exposed_message_needs_a_reply_to<Message>::see();
     } else if constexpr (!std::is_void_v<detail::route_complaint<Message>>) {
-      return detail::route_complaint<Message>::see();
+      detail::route_complaint<Message>::see();
     } else {
       return detail::typed_route<Protocol, Message>::template make<HasPlainAsk>();
     }

@@ -14,6 +14,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "casty/core/detail/diagnostic.hpp"
 #include "casty/persistence/detail/derived_name.hpp"
 #include "casty/persistence/detail/stored_message.hpp"
 #include "casty/persistence/verdict.hpp"
@@ -46,7 +47,12 @@ struct call_options {
 // diagnostic
 /// Diagnostic for a performer with neither of the forms that `perform` lists.
 template <class Call, class Reply>
-struct performer_must_take_call_and_key_and_give;
+struct performer_must_take_call_and_key_and_give : detail::diagnostic {
+  static_assert(detail::is_free_of<performer_must_take_call_and_key_and_give>,
+                "casty::perform: the function has the wrong signature; take (const Call&, const "
+                "std::string& key), and either return Call::reply or also take a "
+                "reply_to<Call::reply>");
+};
 
 namespace detail {
 

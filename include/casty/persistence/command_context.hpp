@@ -13,6 +13,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "casty/core/detail/diagnostic.hpp"
 #include "casty/core/detail/diagnostics.hpp"
 #include "casty/core/detail/shared_function.hpp"
 #include "casty/persistence/detail/stored_message.hpp"
@@ -33,21 +34,41 @@ struct schema<entity_erased> {
 // diagnostic
 /// Diagnostic for a reminder or a delivery that its receiver does not accept.
 template <class Message, class Protocol>
-struct stored_message_is_not_in_the_protocol;
+struct stored_message_is_not_in_the_protocol : detail::diagnostic {
+  static_assert(detail::is_free_of<stored_message_is_not_in_the_protocol>,
+                "casty::persistence: the receiver does not accept this reminder or outbox "
+                "message; add the message to the receiver's protocol");
+};
+
 // diagnostic
 /// Diagnostic for a reminder or a delivery with a ref, which does not outlive its process. Store
 /// an id instead. Only a delivery may have a `reply_to`.
 template <class Message>
-struct stored_message_cannot_contain_a_ref;
+struct stored_message_cannot_contain_a_ref : detail::diagnostic {
+  static_assert(detail::is_free_of<stored_message_cannot_contain_a_ref>,
+                "casty::persistence: a reminder or outbox message contains a ref, which does not "
+                "outlive its process; store an id instead, and leave reply_to out of reminders");
+};
+
 // diagnostic
 /// Diagnostic for a receiver of an outbox that is not an entity, such as `accounts["alice"]`.
 template <class Receiver>
-struct outbox_needs_an_entity_instead_of;
+struct outbox_needs_an_entity_instead_of : detail::diagnostic {
+  static_assert(detail::is_free_of<outbox_needs_an_entity_instead_of>,
+                "casty::entity_outbox: the receiver is not an entity; pass an entity such as "
+                "accounts[id], or tell a plain actor in ctx.after_commit");
+};
+
 // diagnostic
 /// Diagnostic for a request with a `verdict` in an outbox, which ignores replies. Send another
 /// message, and let its receiver tell the outcome through its own outbox.
 template <class Request>
-struct outbox_would_lose_the_rejection_of;
+struct outbox_would_lose_the_rejection_of : detail::diagnostic {
+  static_assert(detail::is_free_of<outbox_would_lose_the_rejection_of>,
+                "casty::entity_outbox: the outbox ignores replies, so a rejection of this request "
+                "would be lost; send a message without a verdict, and let its receiver send the "
+                "outcome through its own outbox");
+};
 
 template <class Protocol, class Events>
 class entity_context;

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "casty/core/detail/diagnostic.hpp"
 #include "casty/persistence/calls.hpp"
 #include "casty/persistence/command_context.hpp"
 #include "casty/persistence/detail/entity_kind.hpp"
@@ -21,12 +22,21 @@ namespace casty {
 // diagnostic
 /// Diagnostic for `persist` with a type that is not an event of the entity.
 template <class Event, class Events>
-struct event_is_not_in_the_protocol;
+struct event_is_not_in_the_protocol : detail::diagnostic {
+  static_assert(detail::is_free_of<event_is_not_in_the_protocol>,
+                "casty::persist: this type is not an event of the entity; add it to the protocol "
+                "of the events, and give it a handler in on_event");
+};
+
 // diagnostic
 /// Diagnostic for a call whose outcome the entity's protocol does not list. Each call needs
 /// `answered`, and one with a time limit also needs `unanswered`.
 template <class Outcome, class Protocol>
-struct outcome_of_call_is_not_in_the_protocol;
+struct outcome_of_call_is_not_in_the_protocol : detail::diagnostic {
+  static_assert(detail::is_free_of<outcome_of_call_is_not_in_the_protocol>,
+                "casty::entity_context::call: the protocol lacks an outcome of this call; add "
+                "answered<Call>, and also unanswered<Call> if the call has a time limit");
+};
 
 namespace detail {
 

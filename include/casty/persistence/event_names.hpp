@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <string_view>
 
+#include "casty/core/detail/diagnostic.hpp"
 #include "casty/meta/type_list.hpp"
 #include "casty/wire/schema.hpp"
 
@@ -16,7 +17,11 @@ namespace casty {
 /// Diagnostic for a protocol in which two events have the same name. Current names and those in
 /// `casty::schema<Event>::former_names` are compared.
 template <class First, class Second>
-struct two_events_of_one_name;
+struct two_events_of_one_name : detail::diagnostic {
+  static_assert(detail::is_free_of<two_events_of_one_name>,
+                "casty::on_event: two events have the same current or former name; give them "
+                "distinct names in casty::schema");
+};
 
 namespace detail {
 

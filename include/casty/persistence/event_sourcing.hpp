@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "casty/core/behaviors.hpp"
+#include "casty/core/detail/diagnostic.hpp"
 #include "casty/persistence/detail/entity.hpp"
 #include "casty/persistence/effect.hpp"
 #include "casty/persistence/event_names.hpp"
@@ -22,16 +23,30 @@ namespace casty {
 // diagnostic
 /// Diagnostic for an event handler that does not return the state.
 template <class Event, class Result>
-struct event_handler_must_return_the_state;
+struct event_handler_must_return_the_state : detail::diagnostic {
+  static_assert(detail::is_free_of<event_handler_must_return_the_state>,
+                "casty::on_event: an event handler does not return the state; return the next "
+                "state, or, only in behaviors::entity, take State& and return nothing");
+};
+
 // diagnostic
 /// Diagnostic for a command handler with an unsupported result. Allowed are an outcome, events of
 /// the protocol, and a task of these.
 template <class Command, class Result>
-struct command_handler_must_return_same_or_persisted_events;
+struct command_handler_must_return_same_or_persisted_events : detail::diagnostic {
+  static_assert(detail::is_free_of<command_handler_must_return_same_or_persisted_events>,
+                "casty::on_command: a command handler has an unsupported result; return "
+                "behaviors::same, persisted events of the protocol, an effect, or a task of these");
+};
+
 // diagnostic
 /// Diagnostic for a command handler that takes `State&`. Only events change the state.
 template <class Command>
-struct command_cannot_change_the_state_use_persist;
+struct command_cannot_change_the_state_use_persist : detail::diagnostic {
+  static_assert(detail::is_free_of<command_cannot_change_the_state_use_persist>,
+                "casty::on_command: a command handler cannot change the state; take const State&, "
+                "and persist an event that makes the change");
+};
 
 namespace detail {
 

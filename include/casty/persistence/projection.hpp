@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "casty/core/behaviors.hpp"
+#include "casty/core/detail/diagnostic.hpp"
 #include "casty/persistence/detail/entity.hpp"
 #include "casty/persistence/event_names.hpp"
 #include "casty/persistence/event_sourcing.hpp"
@@ -42,7 +43,10 @@ struct schema<events_missed> {
 // diagnostic
 /// Diagnostic for a projection handler that returns a value.
 template <class Event, class Result>
-struct projection_handler_must_return_nothing;
+struct projection_handler_must_return_nothing : detail::diagnostic {
+  static_assert(detail::is_free_of<projection_handler_must_return_nothing>,
+                "casty::project: a handler of a projection returns a value; let it return nothing");
+};
 
 /// The message that a projection sends to itself. It accepts no others.
 struct projection_step {};

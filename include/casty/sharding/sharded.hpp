@@ -15,6 +15,7 @@
 
 #include "casty/actor.hpp"
 #include "casty/cluster/system.hpp"
+#include "casty/core/detail/diagnostic.hpp"
 #include "casty/persistence/journal.hpp"
 #include "casty/replication/options.hpp"  // IWYU pragma: export
 #include "casty/sharding/detail/shard_region.hpp"
@@ -136,7 +137,11 @@ struct singleton_behavior {
 // diagnostic
 /// Diagnostic for a factory of entities that does not take an id, or does not return a behavior.
 template <class Factory>
-struct factory_must_take_an_id_and_give_a_behavior;
+struct factory_must_take_an_id_and_give_a_behavior : detail::diagnostic {
+  static_assert(detail::is_free_of<factory_must_take_an_id_and_give_a_behavior>,
+                "casty::behaviors::sharded: the factory has the wrong signature; pass a function "
+                "that is not mutable, takes const std::string& id, and returns a casty::behavior");
+};
 
 namespace detail {
 

@@ -10,6 +10,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "casty/core/detail/diagnostic.hpp"
 #include "casty/persistence/watched.hpp"
 #include "casty/sharding/detail/shard_region.hpp"
 #include "casty/sharding/entity_type.hpp"
@@ -19,7 +20,11 @@ namespace casty {
 // diagnostic
 /// Diagnostic for `behaviors::watching` if the protocol of the entity does not allow it.
 template <class Watched, class Protocol>
-struct watching_needs_in_the_protocol;
+struct watching_needs_in_the_protocol : detail::diagnostic {
+  static_assert(detail::is_free_of<watching_needs_in_the_protocol>,
+                "casty::behaviors::watching: the entity does not allow watching this request; add "
+                "casty::watched<Request> to its protocol");
+};
 
 namespace detail {
 

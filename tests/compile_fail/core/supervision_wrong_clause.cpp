@@ -1,4 +1,5 @@
-// expect: clause_must_take_an_exception_and_give_a_directive<
+// expect: casty::decide: a clause has the wrong signature
+// expect-note: clause_must_take_an_exception_and_give_a_directive<
 #include "casty/actor.hpp"
 
 struct Lost {};

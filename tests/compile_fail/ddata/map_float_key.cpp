@@ -1,4 +1,5 @@
-// expect: cannot_be_a_key<Point, double>
+// expect: casty::distributed: equal keys of this type can have different bytes
+// expect-note: cannot_be_a_key<Point, double>
 #include "casty/ddata.hpp"
 
 struct Point {

@@ -1,4 +1,5 @@
-// expect: cannot_be_a_key<*unordered_set<int
+// expect: casty::distributed: equal keys of this type can have different bytes
+// expect-note: cannot_be_a_key<*unordered_set<int
 #include <set>
 #include <unordered_set>
 

@@ -1,4 +1,5 @@
-// expect: exposed_message_is_not_in_the_protocol<Other, Sum>
+// expect: casty::expose: the entities do not accept this message
+// expect-note: exposed_message_is_not_in_the_protocol<Other, Sum>
 #include "casty/http.hpp"
 
 struct Get {

@@ -1,4 +1,5 @@
-// expect: exposed_message_needs_a_reply_to<Add>
+// expect: casty::expose: the message is not a request
+// expect-note: exposed_message_needs_a_reply_to<Add>
 #include "casty/http.hpp"
 
 struct Get {

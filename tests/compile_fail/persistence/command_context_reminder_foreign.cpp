@@ -1,4 +1,5 @@
-// expect: stored_message_is_not_in_the_protocol<Refund, Order>
+// expect: casty::persistence: the receiver does not accept this reminder or outbox message
+// expect-note: stored_message_is_not_in_the_protocol<Refund, Order>
 #include "casty/persistence/command_context.hpp"
 
 #include "../support/stored_messages.hpp"

@@ -1,4 +1,5 @@
-// expect: stored_message_cannot_contain_a_ref<Pay>
+// expect: casty::persistence: a reminder or outbox message contains a ref
+// expect-note: stored_message_cannot_contain_a_ref<Pay>
 #include "casty/persistence/command_context.hpp"
 
 #include "../support/stored_messages.hpp"

@@ -1,4 +1,5 @@
-// expect: command_cannot_change_the_state_use_persist<Put>
+// expect: casty::on_command: a command handler cannot change the state
+// expect-note: command_cannot_change_the_state_use_persist<Put>
 #include "../support/short_entity.hpp"
 
 #ifdef CASTY_CONTROL

@@ -1,4 +1,5 @@
-// expect: event_is_not_in_the_protocol<Put, Added>
+// expect: casty::persist: this type is not an event of the entity
+// expect-note: event_is_not_in_the_protocol<Put, Added>
 #include "../support/short_entity.hpp"
 
 #ifdef CASTY_CONTROL

@@ -1,4 +1,5 @@
-// expect: outcome_of_call_is_not_in_the_protocol<casty::unanswered<Mail>, Mailer>
+// expect: casty::entity_context::call: the protocol lacks an outcome of this call
+// expect-note: outcome_of_call_is_not_in_the_protocol<casty::unanswered<Mail>, Mailer>
 #include "../support/short_entity.hpp"
 
 #ifdef CASTY_CONTROL

@@ -1,4 +1,5 @@
-// expect: entity_handler_cannot_wait_use_call<Get>
+// expect: casty::behaviors::entity: a command handler cannot be a coroutine
+// expect-note: entity_handler_cannot_wait_use_call<Get>
 #include "../support/short_entity.hpp"
 
 #ifdef CASTY_CONTROL

@@ -1,4 +1,5 @@
-// expect: event_handler_must_return_the_state<Added, void>
+// expect: casty::on_event: an event handler does not return the state
+// expect-note: event_handler_must_return_the_state<Added, void>
 #include "../support/short_entity.hpp"
 
 #ifdef CASTY_CONTROL

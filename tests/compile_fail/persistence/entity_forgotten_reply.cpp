@@ -1,4 +1,5 @@
-// expect: handler_must_return_the_reply_of<Get, long*, void>
+// expect: casty::behaviors::entity: a command handler does not return the reply of its message
+// expect-note: handler_must_return_the_reply_of<Get, long*, void>
 #include "../support/short_entity.hpp"
 
 #ifdef CASTY_CONTROL

@@ -1,4 +1,5 @@
-// expect: no_performer_for<Mail>
+// expect: casty::behaviors::entity: no function performs this call
+// expect-note: no_performer_for<Mail>
 #include "../support/short_entity.hpp"
 
 #ifdef CASTY_CONTROL

@@ -1,4 +1,5 @@
-// expect: entity_handler_may_take_only<Put, casty::entity_context<Put, Added>, long
+// expect: casty::behaviors::entity: a command handler has the wrong parameters
+// expect-note: entity_handler_may_take_only<Put, casty::entity_context<Put, Added>, long
 #include "../support/short_entity.hpp"
 
 #ifdef CASTY_CONTROL

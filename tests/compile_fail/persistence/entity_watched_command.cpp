@@ -1,4 +1,5 @@
-// expect: watched_handler_cannot_take_the_context<Get>
+// expect: casty::watched: the handler of a watched request must not change the entity
+// expect-note: watched_handler_cannot_take_the_context<Get>
 #include "../support/short_entity.hpp"
 
 #ifdef CASTY_CONTROL

@@ -1,4 +1,5 @@
-// expect: watched_request_is_not_in_the_protocol<Get, Blind>
+// expect: casty::watched: the protocol lists watched<Request> without the request itself
+// expect-note: watched_request_is_not_in_the_protocol<Get, Blind>
 #include "../support/short_entity.hpp"
 
 #ifdef CASTY_CONTROL

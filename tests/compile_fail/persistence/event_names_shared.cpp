@@ -1,4 +1,5 @@
-// expect: two_events_of_one_name<Deposited, Paid>
+// expect: casty::on_event: two events have the same current or former name
+// expect-note: two_events_of_one_name<Deposited, Paid>
 #include "../support/ledger_events.hpp"
 
 struct Paid {

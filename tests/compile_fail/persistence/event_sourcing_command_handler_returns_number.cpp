@@ -1,4 +1,5 @@
-// expect: command_handler_must_return_same_or_persisted_events<Deposit, int>
+// expect: casty::on_command: a command handler has an unsupported result
+// expect-note: command_handler_must_return_same_or_persisted_events<Deposit, int>
 #include "../support/ledger_events.hpp"
 
 auto account(casty::journal journal) {

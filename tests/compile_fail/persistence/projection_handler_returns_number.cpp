@@ -1,4 +1,5 @@
-// expect: projection_handler_must_return_nothing<Deposited, int>
+// expect: casty::project: a handler of a projection returns a value
+// expect-note: projection_handler_must_return_nothing<Deposited, int>
 #include "../support/ledger_events.hpp"
 
 auto totals(casty::journal journal) {

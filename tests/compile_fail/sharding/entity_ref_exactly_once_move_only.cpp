@@ -1,4 +1,5 @@
-// expect: exactly_once_needs_a_request_that_can_be_copied<Store>
+// expect: casty::exactly_once: the request cannot be copied for a retry
+// expect-note: exactly_once_needs_a_request_that_can_be_copied<Store>
 #include <memory>
 #include <string>
 

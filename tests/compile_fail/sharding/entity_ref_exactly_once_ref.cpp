@@ -1,4 +1,5 @@
-// expect: exactly_once_needs_a_reply_that_can_be_stored<casty::actor_ref<Note>
+// expect: casty::exactly_once: the entity cannot store this reply
+// expect-note: exactly_once_needs_a_reply_that_can_be_stored<casty::actor_ref<Note>
 #include "casty/cluster.hpp"
 
 struct Note {};

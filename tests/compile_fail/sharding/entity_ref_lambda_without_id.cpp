@@ -1,4 +1,5 @@
-// expect: lambda_makes_no_shard_envelope<Get>
+// expect: casty::ask: the lambda does not name the entity
+// expect-note: lambda_makes_no_shard_envelope<Get>
 #include "casty/sharding/entity_ref.hpp"
 
 struct Get {

@@ -1,4 +1,5 @@
-// expect: outbox_needs_an_entity_instead_of<casty::actor_ref<Order>
+// expect: casty::entity_outbox: the receiver is not an entity
+// expect-note: outbox_needs_an_entity_instead_of<casty::actor_ref<Order>
 #include "casty/sharding/entity_type.hpp"
 
 #include "../support/stored_messages.hpp"

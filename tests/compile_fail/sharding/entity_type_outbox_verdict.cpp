@@ -1,4 +1,5 @@
-// expect: outbox_would_lose_the_rejection_of<Pay>
+// expect: casty::entity_outbox: the outbox ignores replies
+// expect-note: outbox_would_lose_the_rejection_of<Pay>
 #include "casty/cluster.hpp"
 
 #include "../support/short_entity.hpp"

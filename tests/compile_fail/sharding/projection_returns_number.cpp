@@ -1,4 +1,5 @@
-// expect: projection_handler_must_return_nothing<Deposited, int>
+// expect: casty::project: a handler of a projection returns a value
+// expect-note: projection_handler_must_return_nothing<Deposited, int>
 #include "casty/sharding/projection.hpp"
 
 struct Deposit {};

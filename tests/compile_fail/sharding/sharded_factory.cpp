@@ -1,4 +1,5 @@
-// expect: factory_must_take_an_id_and_give_a_behavior<
+// expect: casty::behaviors::sharded: the factory has the wrong signature
+// expect-note: factory_must_take_an_id_and_give_a_behavior<
 #include <string>
 
 #include "casty/cluster.hpp"

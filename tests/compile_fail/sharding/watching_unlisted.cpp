@@ -1,4 +1,5 @@
-// expect: watching_needs_in_the_protocol<casty::watched<Get>, Both>
+// expect: casty::behaviors::watching: the entity does not allow watching this request
+// expect-note: watching_needs_in_the_protocol<casty::watched<Get>, Both>
 #include "casty/cluster.hpp"
 
 #include "../support/short_entity.hpp"

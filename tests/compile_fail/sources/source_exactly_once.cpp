@@ -1,4 +1,5 @@
-// expect: exactly_once_needs_a_reply_that_can_be_stored<casty::source<int>
+// expect: casty::exactly_once: the entity cannot store this reply
+// expect-note: exactly_once_needs_a_reply_that_can_be_stored<casty::source<int>
 #include "casty/cluster.hpp"
 #include "casty/sources.hpp"
 

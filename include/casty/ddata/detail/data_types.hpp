@@ -9,6 +9,7 @@
 #include <unordered_map>
 #include <unordered_set>
 
+#include "casty/core/detail/diagnostic.hpp"
 #include "casty/ddata/detail/data_handle.hpp"
 #include "casty/wire/codec.hpp"
 
@@ -19,7 +20,12 @@ namespace casty {
 /// floating-point number or an unordered container. Keys are compared by their encoded bytes, and
 /// equal values of these types can have different bytes.
 template <class Key, class Culprit>
-struct cannot_be_a_key;
+struct cannot_be_a_key : detail::diagnostic {
+  static_assert(detail::is_free_of<cannot_be_a_key>,
+                "casty::distributed: equal keys of this type can have different bytes; use "
+                "integers instead of floating-point numbers, and ordered containers instead of "
+                "unordered ones");
+};
 
 namespace detail {
 

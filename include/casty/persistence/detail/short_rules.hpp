@@ -4,6 +4,7 @@
 
 #include <type_traits>
 
+#include "casty/core/detail/diagnostic.hpp"
 #include "casty/persistence/entity_context.hpp"
 #include "casty/persistence/event_sourcing.hpp"
 
@@ -13,28 +14,57 @@ namespace casty {
 /// Diagnostic for a command handler that returns something else than the reply of its message. For
 /// a message without `reply_to`, and for the reply `done`, it returns nothing.
 template <class Message, class Reply, class Returned>
-struct handler_must_return_the_reply_of;
+struct handler_must_return_the_reply_of : detail::diagnostic {
+  static_assert(detail::is_free_of<handler_must_return_the_reply_of>,
+                "casty::behaviors::entity: a command handler does not return the reply of its "
+                "message; return the type in its reply_to, or nothing if it has no reply_to");
+};
+
 // diagnostic
 /// Diagnostic for a command handler with wrong arguments before the message. Allowed are this
 /// context and this state, in this order.
 template <class Message, class Context, class State>
-struct entity_handler_may_take_only;
+struct entity_handler_may_take_only : detail::diagnostic {
+  static_assert(detail::is_free_of<entity_handler_may_take_only>,
+                "casty::behaviors::entity: a command handler has the wrong parameters; before the "
+                "message, take only the entity_context and the state, in this order");
+};
+
 // diagnostic
 /// Diagnostic for a command handler that is a coroutine. Use `entity_context::call`, or the outbox.
 template <class Message>
-struct entity_handler_cannot_wait_use_call;
+struct entity_handler_cannot_wait_use_call : detail::diagnostic {
+  static_assert(detail::is_free_of<entity_handler_cannot_wait_use_call>,
+                "casty::behaviors::entity: a command handler cannot be a coroutine; use ctx.call "
+                "for an external service, or ctx.outbox() for another entity");
+};
+
 // diagnostic
 /// Diagnostic for a protocol with an outcome of a call, but without `casty::perform` for that call.
 template <class Call>
-struct no_performer_for;
+struct no_performer_for : detail::diagnostic {
+  static_assert(detail::is_free_of<no_performer_for>,
+                "casty::behaviors::entity: no function performs this call; pass "
+                "casty::perform<Call>(function) after the command handlers");
+};
+
 // diagnostic
 /// Diagnostic for `watched<Request>` if the handler of the request could change the entity.
 template <class Request>
-struct watched_handler_cannot_take_the_context;
+struct watched_handler_cannot_take_the_context : detail::diagnostic {
+  static_assert(detail::is_free_of<watched_handler_cannot_take_the_context>,
+                "casty::watched: the handler of a watched request must not change the entity; "
+                "remove its context parameter");
+};
+
 // diagnostic
 /// Diagnostic for `watched<Request>` in a protocol that lacks the request.
 template <class Request, class Protocol>
-struct watched_request_is_not_in_the_protocol;
+struct watched_request_is_not_in_the_protocol : detail::diagnostic {
+  static_assert(detail::is_free_of<watched_request_is_not_in_the_protocol>,
+                "casty::watched: the protocol lists watched<Request> without the request itself; "
+                "add the request to the protocol");
+};
 
 namespace detail {
 

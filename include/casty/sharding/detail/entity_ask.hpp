@@ -7,6 +7,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "casty/core/detail/diagnostic.hpp"
 #include "casty/runtime/ask.hpp"
 
 namespace casty {
@@ -18,7 +19,11 @@ struct shard_envelope;
 /// Diagnostic for an ask to a `sharded_ref` whose lambda does not name the entity. Ask
 /// `accounts[id]`, or return `shard_envelope{id, request}`.
 template <class Returned>
-struct lambda_makes_no_shard_envelope;
+struct lambda_makes_no_shard_envelope : detail::diagnostic {
+  static_assert(detail::is_free_of<lambda_makes_no_shard_envelope>,
+                "casty::ask: the lambda does not name the entity; ask one entity, such as "
+                "accounts[id], or return shard_envelope{id, request}");
+};
 
 }  // namespace casty
 

@@ -10,6 +10,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "casty/core/detail/diagnostic.hpp"
 #include "casty/runtime/context.hpp"
 #include "casty/sharding/detail/entity_ask.hpp"
 #include "casty/sharding/detail/typed_request.hpp"
@@ -21,12 +22,21 @@ namespace casty {
 /// Diagnostic for an ask with `exactly_once` whose request cannot be copied. It is copied for each
 /// attempt. A request with serialization functions of its own counts as one that cannot be copied.
 template <class Request>
-struct exactly_once_needs_a_request_that_can_be_copied;
+struct exactly_once_needs_a_request_that_can_be_copied : detail::diagnostic {
+  static_assert(detail::is_free_of<exactly_once_needs_a_request_that_can_be_copied>,
+                "casty::exactly_once: the request cannot be copied for a retry; use a struct with "
+                "copyable fields and without serialization functions of its own");
+};
+
 // diagnostic
 /// Diagnostic for an ask with `exactly_once` whose reply cannot be serialized. The entity stores
 /// it.
 template <class Reply>
-struct exactly_once_needs_a_reply_that_can_be_stored;
+struct exactly_once_needs_a_reply_that_can_be_stored : detail::diagnostic {
+  static_assert(detail::is_free_of<exactly_once_needs_a_reply_that_can_be_stored>,
+                "casty::exactly_once: the entity cannot store this reply; use a serializable type "
+                "without refs or sources");
+};
 
 namespace detail {
 
