@@ -124,6 +124,8 @@ KEYWORDS = set(
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*[<"]([^">]+)[">]', re.MULTILINE)
 STATIC_ASSERT = re.compile(r'\bstatic_assert\b[^;"]*((?:"(?:\\.|[^"\\])*"\s*)+)\)\s*;')
 DIAGNOSTIC = re.compile(r"^[ \t]*// diagnostic[ \t]*$", re.MULTILINE)
+DIAGNOSTIC_CLASS = re.compile(r"[^;{]*?\b(?:struct|class)\s+(\w+)\s*[:;{]")
+SENTENCE = re.compile(r"casty::\S+: .+; .+")
 EXPECT = re.compile(r"^// expect(?:-note)?(?:\([^)]*\))?: (.+)$", re.MULTILINE)
 AGGREGATE_IN_CO_AWAIT = re.compile(r"(?<!operator )\bco_await\b[^;{]*?[\w>]\s*\{")
 # A default argument is a temporary of the call. A std::function is not an aggregate.
@@ -362,7 +364,7 @@ def worded_errors(text):
 def named_errors(text, code):
     """The name that a compiler prints for each declaration that follows a line `// diagnostic`.
 
-    That is the name of an undefined template, or of a deleted function's first
+    That is the name of a class template, or of a deleted function's first
     template parameter (`tell(NotInProtocol)`).
     """
     for marker in DIAGNOSTIC.finditer(text):
@@ -371,6 +373,25 @@ def named_errors(text, code):
         parameter = re.search(r"<\s*(?:class|typename|[\w:]+(?:<[^<>]*>)?)\s+(\w+)", declaration)
         if template or parameter:
             yield (template or parameter)[1]
+
+
+def has_sentences(diagnostic, text, code):
+    """Whether a class is defined, and each definition or specialization states an error."""
+    head = rf"\b(?:struct|class)\s+{diagnostic}\b"
+    definitions = re.finditer(head + r"[^;{]*\{.*?\};", code, re.DOTALL)
+    errors = [worded_errors(text[each.start() : each.end()]) for each in definitions]
+    return bool(errors) and all(any(map(SENTENCE.fullmatch, each)) for each in errors)
+
+
+def unexplained_errors(tree):
+    """A class marked `// diagnostic` has a static_assert with the fact and the remedy."""
+    for name in tree.under("include/"):
+        text, code = tree.texts[name], tree.code[name]
+        for marker in DIAGNOSTIC.finditer(text):
+            found = DIAGNOSTIC_CLASS.match(code, marker.end())
+            if found and not has_sentences(found[1], text, code):
+                form = "casty::<name>: <fact>; <remedy>"
+                yield f"{name}: '{found[1]}' lacks a static_assert with the text '{form}'"
 
 
 def untested_errors(tree):
@@ -533,6 +554,7 @@ CHECKS = [
     aggregates_in_co_await,
     slow_headers,
     tests_without_header,
+    unexplained_errors,
     untested_errors,
     wrong_lists,
     stale_readme,

@@ -18,7 +18,9 @@ GOOD = {
     "tests/meson.build": "['core/ref.cpp', 'core/ref_narrowed.cpp', 'compile_fail/core/ref.cpp']\n",
     "include/casty/actor.hpp": '#pragma once\n#include "casty/runtime/system.hpp"\n',
     "include/casty/core/ref.hpp": "#pragma once\n#include <utility>\n// diagnostic\n/// Told.\n"
-    "template <class P, std::integral I>\nstruct ref_is_told;\n// diagnostic\n"
+    "template <class P, std::integral I>\nstruct ref_is_told : diagnostic {\n"
+    '  static_assert(is_free_of<ref_is_told>, "casty::ref: is wide; use ref{}");\n};\n'
+    "// diagnostic\n"
     "template <class NotInProtocol>\nvoid tell(NotInProtocol) = delete;\n"
     'static_assert(sizeof(int) == 4, "casty::ref: "\n  "is wide; narrow it");\n',
     "include/casty/runtime/system.hpp": '#pragma once\n#include "casty/core/ref.hpp"\n',
@@ -140,6 +142,32 @@ BAD = [
         "include/casty/core/ref.hpp",
         "// diagnostic\ntemplate <class T>\nstruct ref_lost;\n",
         "expects 'ref_lost'",
+    ),
+    (
+        "a diagnostic that is only declared",
+        "include/casty/core/ref.hpp",
+        "// diagnostic\ntemplate <class T>\nstruct ref_lost;\n",
+        "'ref_lost' lacks a static_assert",
+    ),
+    (
+        "an empty diagnostic before a class with a static_assert",
+        "include/casty/core/ref.hpp",
+        "// diagnostic\ntemplate <class T>\nstruct ref_lost : diagnostic {};\n"
+        'struct other { static_assert(true, "casty::ref: is wide; narrow it"); };\n',
+        "'ref_lost' lacks a static_assert",
+    ),
+    (
+        "an empty specialization of a diagnostic",
+        "include/casty/core/ref.hpp",
+        "template <class P>\nstruct ref_is_told<P, int> {};\n",
+        "'ref_is_told' lacks a static_assert",
+    ),
+    (
+        "a diagnostic without a remedy",
+        "include/casty/core/ref.hpp",
+        "// diagnostic\ntemplate <class T>\n"
+        'struct ref_lost { static_assert(is_free_of<ref_lost>, "casty::ref: is wide"); };\n',
+        "'ref_lost' lacks a static_assert",
     ),
     (
         "an untold overload",
