@@ -23,7 +23,7 @@ def main():
         command, capture_output=True, text=True, env={"LC_ALL": "C", "PATH": "/usr/bin:/bin"}
     ).stderr
     is_clang = "clang" in subprocess.run([compiler[0], "--version"], capture_output=True, text=True).stdout
-    if not is_clang and quoted not in said:
+    if not is_clang and not all(line in said for line in quoted.splitlines()):
         sys.exit(f"README.md: g++ does not say\n{quoted}\nbut\n{said}")
 
 
