@@ -1,6 +1,5 @@
 /// @file
-/// Access to the fields of a struct, through Boost.Hana or Boost.PFR. Detects types with
-/// serialization functions for cereal.
+/// Access to the fields of a struct, through Boost.Hana or Boost.PFR.
 ///
 /// Includes cereal.
 #pragma once
@@ -17,50 +16,16 @@
 #include <boost/hana/length.hpp>
 #include <boost/hana/second.hpp>
 #include <boost/hana/string.hpp>
-#include <cereal/cereal.hpp>
-#if __has_include(<cereal/version.hpp>)
-#include <cereal/version.hpp>
-#endif
-#if !defined(CEREAL_VERSION) || CEREAL_VERSION < 10302
-#error "casty needs cereal 1.3.2 or later"
-#endif
 
 #include "casty/meta/fields.hpp"
 #include "casty/meta/type_list.hpp"
 #include "casty/wire/bytes.hpp"
 #include "casty/wire/detail/cereal_functions.hpp"
 #include "casty/wire/detail/shapes.hpp"
+#include "casty/wire/probing.hpp"  // IWYU pragma: export
 #include "casty/wire/schema.hpp"
 
 namespace casty::wire {
-
-// An archive that is never written to. It only checks which functions exist.
-namespace probing {
-
-struct output : cereal::OutputArchive<output> {
-  output();
-};
-
-template <portable_number Number>
-void save(output&, const Number&);
-template <class Value>
-void save(output&, const cereal::NameValuePair<Value>&);
-template <class Size>
-void save(output&, const cereal::SizeTag<Size>&);
-template <class Number>
-void save(output&, const cereal::BinaryData<Number>&);
-
-}  // namespace probing
-
-/// A type that cereal can write, through functions of the type or through those of cereal.
-template <class Type>
-concept known_to_cereal =
-    // Not `has_free_save`: after a failed lookup, clang would also try the `save` of this
-    // namespace, which depends on this concept. clang 22 caches the wrong result of that recursion.
-    (cereal::traits::has_non_member_save<Type, probing::output>::value ||
-     detail::has_other_writer<probing::output, Type> ||
-     cereal::traits::is_specialized<Type, probing::output>::value) &&
-    cereal::traits::is_output_serializable<Type, probing::output>::value;
 
 template <class Type>
 concept adapted_for_hana = boost::hana::Struct<Type>::value;
