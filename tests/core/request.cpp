@@ -38,6 +38,18 @@ static_assert(casty::request<First> && casty::request<Middle> && casty::request<
 static_assert(!casty::request<None> && !casty::request<Both> && !casty::request<int>);
 static_assert(std::is_same_v<casty::reply_of<Middle>, int>);
 
+struct Money {
+  template <class Number>
+  Money(Number number) : cents(number) {}
+  long cents;
+};
+struct Pay {
+  Money amount;
+  casty::reply_to<long> reply_to;
+  Money tip = 0;
+};
+static_assert(casty::detail::reply_at<Pay> == 1 && std::is_same_v<casty::reply_of<Pay>, long>);
+
 struct Shapes : casty::protocol<First, Middle, Last> {};
 
 casty::behavior<Shapes> shapes() {

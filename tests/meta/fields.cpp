@@ -3,6 +3,7 @@
 #include <array>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -71,6 +72,58 @@ struct WithEmptyBase : Empty {
 static_assert(!meta::has_base_class<Two> && !meta::has_base_class<Braced>);
 static_assert(!meta::has_base_class<GreedyFirst> && !meta::has_base_class<GreedyNested>);
 static_assert(meta::has_base_class<WithBase> && meta::has_base_class<WithEmptyBase>);
+
+// A placeholder cannot initialize these classes, or does not compile in their constructors.
+struct Money {
+  Money() = default;
+  template <class Number>
+  constexpr Money(Number units) : cents(units * 100) {}
+  long cents = 0;
+};
+struct Forwarded {
+  template <class Number>
+  constexpr Forwarded(Number&& units) : cents(units * 100) {}
+  long cents;
+};
+struct Name {
+  template <std::convertible_to<std::string> Text>
+  Name(Text from) : text(from) {}
+  std::string text;
+};
+struct Strict {
+  Strict() = default;
+  template <class Other>
+  Strict(Other) = delete;
+};
+struct Paid {
+  Money amount;
+  int tip;
+};
+struct Awkward {
+  Forwarded forwarded;
+  std::optional<Money> optional;
+  Name name;
+  Strict strict;
+  Name with_default = "none";
+};
+struct Prices {
+  Money first;
+  Money others[2];
+};
+static_assert(std::is_same_v<meta::fields<Paid>, meta::type_list<Money, int>>);
+static_assert(std::is_same_v<meta::fields<Awkward>,
+                             meta::type_list<Forwarded, std::optional<Money>, Name, Strict, Name>>);
+static_assert(!meta::has_base_class<Paid> && !meta::has_base_class<Awkward>);
+static_assert(meta::array_position<Prices> == 1 && meta::array_position<Awkward> == 5);
+static_assert(meta::detail::was_counted_as_empty<Paid>);
+static_assert(!meta::detail::was_counted_as_empty<Two>);
+static_assert(!meta::detail::was_counted_as_empty<Empty>);
+
+// Boost.PFR agrees where it can count.
+template <class... Aggregates>
+constexpr bool agrees_with_pfr =
+    ((meta::fields<Aggregates>::size == boost::pfr::tuple_size_v<Aggregates>) && ...);
+static_assert(agrees_with_pfr<Empty, Two, MoveOnly, GreedyFirst>);
 
 TEST_CASE("meta/fields: field_at works on both sides of the size at which Boost.PFR takes over") {
   struct Twelve {

@@ -5,6 +5,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "casty/core/detail/diagnostic.hpp"
 #include "casty/core/field_numbers.hpp"
 #include "casty/core/reply_to.hpp"
 #include "casty/meta/argument_pack.hpp"
@@ -16,7 +17,11 @@ namespace casty {
 /// Diagnostic for an ask with fewer arguments than there are fields before the `reply_to` of the
 /// message.
 template <class Message>
-struct fields_before_reply_to_are_missing;
+struct fields_before_reply_to_are_missing : detail::diagnostic {
+  static_assert(detail::is_free_of<fields_before_reply_to_are_missing>,
+                "casty::ask: the request has more fields before its reply_to than the ask has "
+                "arguments; pass a value for each of them");
+};
 
 // diagnostic
 /// Diagnostic for an ask whose message has fields that casty cannot count. The reasons are:
@@ -24,15 +29,22 @@ struct fields_before_reply_to_are_missing;
 /// - more than 128 fields, where each element of a built-in array counts (`std::array` is one
 ///   field)
 /// - a reference to a variable
-/// - a type that any value converts to by copy
 template <class Message>
-struct fields_cannot_be_counted;
+struct fields_cannot_be_counted : detail::diagnostic {
+  static_assert(detail::is_free_of<fields_cannot_be_counted>,
+                "casty::ask: a large built-in array or a reference hides the request's reply_to; "
+                "ask with a lambda that takes a casty::reply_to<Reply>");
+};
 
 // diagnostic
 /// Diagnostic for an ask whose lambda does not return a request of the protocol. The actor must
 /// accept the message, and the message must have exactly one `reply_to`.
 template <class Protocol, class Made>
-struct lambda_makes_no_request_of;
+struct lambda_makes_no_request_of : detail::diagnostic {
+  static_assert(detail::is_free_of<lambda_makes_no_request_of>,
+                "casty::ask: the lambda does not return a request of the actor's protocol; "
+                "return one of its messages that has exactly one reply_to");
+};
 
 namespace detail {
 
@@ -89,20 +101,6 @@ struct reply_value {
   }
 };
 
-template <class Message, class Value, class Before, class After>
-inline constexpr bool takes_between = false;
-template <class Message, class Value, unsigned... Before, unsigned... After>
-inline constexpr bool takes_between<Message, Value, std::integer_sequence<unsigned, Before...>,
-                                    std::integer_sequence<unsigned, After...>> =
-    meta::initialized_by<Message, meta::detail::any_value_at<Before>..., Value,
-                         meta::detail::any_value_at<After>...>;
-
-// True if `Value` can initialize the field at `Position`, with values for all other fields.
-template <class Message, class Value, unsigned Position>
-inline constexpr bool takes_at = takes_between<
-    Message, Value, std::make_integer_sequence<unsigned, Position>,
-    std::make_integer_sequence<unsigned, meta::initializer_count<Message> - Position - 1>>;
-
 struct reply_place {
   unsigned count = 0;     // number of reply_to fields
   unsigned position = 0;  // of the last reply_to, among the initializers
@@ -111,9 +109,9 @@ struct reply_place {
 template <class Message, unsigned... Positions>
 consteval reply_place find_reply(std::integer_sequence<unsigned, Positions...>) {
   reply_place place;
-  ((takes_at<Message, other_value, Positions>
-        ? void()
-        : void(place = reply_place{place.count + 1, Positions})),
+  ((meta::detail::refuses_at<Message, other_value, Positions>
+        ? void(place = reply_place{place.count + 1, Positions})
+        : void()),
    ...);
   return place;
 }
@@ -141,7 +139,7 @@ inline constexpr unsigned reply_at = reply_in<Message>.position;
 template <class Message>
 concept request =
     detail::reply_in<Message>.count == 1 &&
-    detail::takes_at<Message, detail::reply_value<Message>, detail::reply_at<Message>>;
+    meta::detail::takes_at<Message, detail::reply_value<Message>, detail::reply_at<Message>>;
 
 /// The type of the reply to a request.
 template <request Message>

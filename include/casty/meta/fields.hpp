@@ -10,6 +10,7 @@
 #include <boost/pfr/core.hpp>
 
 #include "casty/meta/argument_pack.hpp"  // IWYU pragma: export
+#include "casty/meta/declared_fields.hpp"
 #include "casty/meta/initializers.hpp"
 #include "casty/meta/type_list.hpp"
 
@@ -84,13 +85,16 @@ struct picker<std::index_sequence<Before...>> {
   }
 };
 
-// Returns the types of the fields.
-struct lister {
+// Accepts fields to which a reference can refer. Bit fields fail, and with g++ also packed ones.
+struct all_by_reference {
   template <class... Fields>
-  constexpr type_list<Fields...> operator()(Fields&...) const noexcept {
-    return {};
-  }
+  static void take(Fields&...) noexcept {}
 };
+
+template <class Aggregate, class Check = all_by_reference,
+          unsigned Count = initializer_count<std::remove_cv_t<Aggregate>>>
+using declarations_of =
+    decltype(declaration_reader<Count>::template read<Check>(std::declval<Aggregate&>()));
 
 }  // namespace detail
 
@@ -111,7 +115,7 @@ struct fields_or_none {
 template <class Aggregate>
   requires std::is_aggregate_v<Aggregate>
 struct fields_or_none<Aggregate> {
-  using type = decltype(binder_of<Aggregate>::apply(std::declval<Aggregate&>(), lister{}));
+  using type = typename declarations_of<Aggregate>::types;
 };
 
 // Initializes a base class of `Derived`, but no field.
@@ -127,60 +131,93 @@ struct base_value {
 // Does not convert to any type. It initializes only a field whose constructor takes all types.
 struct inconvertible {};
 
-template <class Aggregate, class Positions>
-inline constexpr bool begins_with_base = false;
-template <class Aggregate, unsigned... Rest>
-  requires initialized_by<Aggregate, base_value<Aggregate>, any_value_at<Rest>...>
-inline constexpr bool begins_with_base<Aggregate, std::integer_sequence<unsigned, 0, Rest...>> =
-    !initialized_by<Aggregate, inconvertible, any_value_at<Rest>...>;
+template <class Aggregate, class Values>
+consteval bool begins_with_base() {
+  if constexpr (Values::count == 0) {
+    return false;
+  } else if constexpr (!std::is_base_of_v<any_value, typename Values::template at<0>>) {
+    return std::is_base_of_v<typename Values::template at<0>, Aggregate>;
+  } else if constexpr (takes_at<Aggregate, base_value<Aggregate>, 0, Values>) {
+    return !takes_at<Aggregate, inconvertible, 0, Values>;
+  } else {
+    return false;
+  }
+}
 
-template <class Aggregate, class Before, class After>
+template <class Values, unsigned Position>
+typename Values::template at<Position>&& value_at() noexcept {
+  __builtin_unreachable();
+}
+
+// True if braces can stand between the first and the last ones of the `Values`. See `fits_into`.
+template <class Aggregate, class Values, class Before, class After>
 inline constexpr bool takes_braces = false;
-template <class Aggregate, unsigned... Before, unsigned... After>
-inline constexpr bool takes_braces<Aggregate, std::integer_sequence<unsigned, Before...>,
-                                   std::integer_sequence<unsigned, After...>> = requires {
-  Aggregate{std::declval<any_value_at<Before>>()..., {}, std::declval<any_value_at<After>>()...};
-};
+template <class Aggregate, class Values, unsigned... Before, unsigned... After>
+inline constexpr bool takes_braces<Aggregate, Values, std::integer_sequence<unsigned, Before...>,
+                                   std::integer_sequence<unsigned, After...>> =
+#if defined(__clang__)
+    !requires {
+      aggregate_or_list<Aggregate>::take(
+          {value_at<Values, Before>()...,
+           {},
+           value_at<Values, Values::count - sizeof...(After) + After>()...});
+    };
+#else
+    requires {
+      Aggregate{value_at<Values, Before>()...,
+                {},
+                value_at<Values, Values::count - sizeof...(After) + After>()...};
+    };
+#endif
 
 // Braces initialize one field, or all elements of an array. After an array, fewer values can
 // follow.
-template <class Aggregate, unsigned Position, unsigned... Fewer>
+template <class Aggregate, class Values, unsigned Position, unsigned... Fewer>
 consteval bool is_array_at(std::integer_sequence<unsigned, Fewer...>) {
   using leading_fields = std::make_integer_sequence<unsigned, Position>;
   using trailing_fields = std::make_integer_sequence<unsigned, sizeof...(Fewer)>;
   // Most fields return here. To try the other numbers of values takes the compiler much longer.
-  if constexpr (takes_braces<Aggregate, leading_fields, trailing_fields>) {
+  if constexpr (takes_braces<Aggregate, Values, leading_fields, trailing_fields>) {
     return false;
   } else {
-    return (takes_braces<Aggregate, leading_fields, std::make_integer_sequence<unsigned, Fewer>> ||
+    return (takes_braces<Aggregate, Values, leading_fields,
+                         std::make_integer_sequence<unsigned, Fewer>> ||
             ...);
   }
 }
 
-template <class Aggregate, unsigned... Positions>
-consteval unsigned find_array(std::integer_sequence<unsigned, Positions...>) {
-  constexpr unsigned count = sizeof...(Positions);
-  unsigned position = 0;
-  (void)((is_array_at<Aggregate, Positions>(
-              std::make_integer_sequence<unsigned, count - Positions - 1>{}) ||
-          (++position, false)) ||
-         ...);
-  return position;
+template <class Aggregate, class Values, unsigned Position = 0>
+consteval unsigned find_array() {
+  if constexpr (Position + 1 >= Values::count) {
+    return Values::count;
+  } else if constexpr (detail::is_array_at<Aggregate, Values, Position>(
+                           std::make_integer_sequence<unsigned, Values::count - Position - 1>{})) {
+    return Position;
+  } else {
+    return detail::find_array<Aggregate, Values, Position + 1>();
+  }
 }
+
+// True for the structs that casty 0.5 and earlier stored and sent without any field.
+template <class Aggregate>
+inline constexpr bool was_counted_as_empty = false;
+template <class Aggregate>
+  requires(std::is_aggregate_v<Aggregate> && !std::is_empty_v<Aggregate>)
+inline constexpr bool was_counted_as_empty<Aggregate> =
+    detail::count_initializers<Aggregate>() == 0;
 
 }  // namespace detail
 
 /// True if `Aggregate` has a base class. Its fields then cannot be bound.
 template <class Aggregate>
 inline constexpr bool has_base_class =
-    detail::begins_with_base<Aggregate,
-                             std::make_integer_sequence<unsigned, initializer_count<Aggregate>>>;
+    detail::begins_with_base<Aggregate, detail::initializers_of<Aggregate>>();
 
 /// The position of the first built-in array with more than one element among the fields, or the
 /// number of fields if there is none. Fields after such an array cannot be bound.
 template <class Aggregate>
-inline constexpr unsigned array_position = detail::find_array<Aggregate>(
-    std::make_integer_sequence<unsigned, initializer_count<Aggregate>>{});
+inline constexpr unsigned array_position =
+    detail::find_array<Aggregate, detail::initializers_of<Aggregate>>();
 
 /// The types of the fields of `Aggregate`, in order. Empty if the type is not an aggregate.
 template <class Aggregate>

@@ -1,4 +1,5 @@
-// expect: fields_before_reply_to_are_missing<Withdraw>
+// expect: casty::ask: the request has more fields before its reply_to
+// expect-note: fields_before_reply_to_are_missing<Withdraw>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

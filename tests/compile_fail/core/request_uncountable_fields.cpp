@@ -1,4 +1,5 @@
-// expect: fields_cannot_be_counted<Rename>
+// expect: casty::ask: a large built-in array or a reference hides
+// expect-note: fields_cannot_be_counted<Rename>
 #include <array>
 
 #include "casty/actor.hpp"
