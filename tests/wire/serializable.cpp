@@ -84,8 +84,8 @@ static_assert(!wire::serializable<std::multimap<std::monostate, nothings>>);
 // The type that prevents serialization, and the field that contains it.
 template <class Type>
 using flaw = wire::detail::flaw<Type>;
-static_assert(
-    std::is_same_v<flaw<Deep>, wire::detail::flaw_at<WithFunction, 2, std::function<void()>>>);
+using function_inside = casty::nested<WithFunction, casty::field<2>, std::function<void()>>;
+static_assert(std::is_same_v<flaw<Deep>, wire::detail::flaw_at<Deep, 1, function_inside>>);
 static_assert(std::is_same_v<flaw<WithThreads>, wire::detail::flaw_at<WithThreads, 3, std::mutex>>);
 static_assert(std::is_same_v<flaw<WithPointer>, wire::detail::flaw_at<WithPointer, 1, int*>>);
 
@@ -115,7 +115,33 @@ static_assert(
     std::is_same_v<flaw<WithArray>, wire::detail::flaw_at<WithArray, 2, casty::built_in_array>>);
 static_assert(
     std::is_same_v<flaw<WithBase>, wire::detail::flaw_at<WithBase, 1, casty::base_class>>);
-static_assert(std::is_same_v<flaw<HoldsBoth>, flaw<WithArray>>);
+using array_inside = casty::nested<WithArray, casty::field<2>, casty::built_in_array>;
+static_assert(std::is_same_v<flaw<HoldsBoth>, wire::detail::flaw_at<HoldsBoth, 1, array_inside>>);
+
+// A type that cannot be read is refused without a compile error.
+struct OnlySaved {
+  int number;
+  template <class Archive>
+  void save(Archive& archive) const {
+    archive(number);
+  }
+};
+struct ConstantText {
+  const std::string name;
+};
+struct ConstantNumber {
+  const int number;
+};
+static_assert(!wire::sendable<OnlySaved> && !wire::sendable<ConstantText>);
+static_assert(!wire::sendable<std::pair<const int, int>>);
+static_assert(wire::sendable<ConstantNumber> && !wire::serializable<ConstantNumber>);
+static_assert(wire::serializable<std::unique_ptr<const int>>);
+
+// The mark of a protocol also holds for its refs.
+struct LocalOnly : casty::protocol<Plain> {
+  [[maybe_unused]] static constexpr bool casty_local = true;
+};
+static_assert(!wire::sendable<casty::actor_ref<LocalOnly>>);
 
 // A type without a default constructor is not mistaken for an array.
 struct Address {

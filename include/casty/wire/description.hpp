@@ -20,6 +20,7 @@
 #include <string_view>
 #include <type_traits>
 
+#include "casty/core/detail/warning.hpp"
 #include "casty/wire/detail/shapes.hpp"
 #include "casty/wire/members.hpp"
 #include "casty/wire/schema.hpp"
@@ -150,12 +151,15 @@ template <class Type, class... Above, class Sink>
 constexpr void describe(Sink& to) {
   if constexpr (portable_number<Type>) {
     to.put(detail::number_name<Type>());
+  } else if constexpr (converted<Type>) {
+    detail::describe<stored_form<Type>, Above...>(to);
   } else if constexpr (std::is_enum_v<Type>) {
+    if constexpr (has_stored_as<Type>) {
+      casty::detail::warn<stored_as_is_ignored_for<Type>>();
+    }
     to.put("enum<");
     to.put(detail::number_name<std::underlying_type_t<Type>>());
     to.put(">");
-  } else if constexpr (converted<Type>) {
-    detail::describe<stored_form<Type>, Above...>(to);
   } else if constexpr (shaped<Type>) {
     detail::describe_shaped<Type, Above...>(to);
   } else {

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "casty/meta/type_name.hpp"
+#include "casty/wire/bytes.hpp"
 
 namespace casty {
 
@@ -20,6 +21,7 @@ namespace casty {
 ///       static constexpr std::string_view former_names[] = {"Paid"};    // can still be read
 ///       static bank::Deposited upcast(const bank::DepositedV1& older);  // from a lower version
 ///       static constexpr bool is_exact = true;                          // see `wire::is_exact`
+///       static constexpr bool is_lossless = true;                       // see wire/guesses.hpp
 ///       static bank::Deposited sample();                                // see `wire::check_lock`
 ///     };
 ///
@@ -45,11 +47,27 @@ struct stored_as {};
 
 namespace wire {
 
-/// A class with a `casty::stored_as`.
+namespace detail {
+
+// Other enums have a compiler-defined size, and most received values would be undefined behavior.
 template <class Type>
-concept converted = std::is_class_v<Type> && requires(const Type& value) {
+concept fixed_enum = std::is_enum_v<Type> && portable_number<std::underlying_type_t<Type>> &&
+                     requires { Type{std::underlying_type_t<Type>{}}; };
+
+template <class Type>
+concept has_stored_as = requires(const Type& value) {
   stored_as<Type>::from_stored(stored_as<Type>::to_stored(value));
 };
+
+}  // namespace detail
+
+/// A type with a `casty::stored_as`. Pointers and arrays cannot have one, and the supported numbers
+/// and enums are always stored as they are.
+template <class Type>
+concept converted =
+    (std::is_class_v<Type> || !(portable_number<Type> || detail::fixed_enum<Type> ||
+                                std::is_pointer_v<Type> || std::is_array_v<Type>)) &&
+    detail::has_stored_as<Type>;
 template <converted Type>
 using stored_form =
     std::remove_cvref_t<decltype(stored_as<Type>::to_stored(std::declval<const Type&>()))>;
@@ -134,6 +152,13 @@ constexpr std::uint32_t version() noexcept {
 
 template <class Type>
 concept marked_exact = requires { requires schema<Type>::is_exact; };
+
+template <class Type>
+concept marked_lossless = requires { requires schema<Type>::is_lossless; };
+
+// A protocol, message or state with `static constexpr bool casty_local = true;`.
+template <class Type>
+concept marked_local = requires { requires Type::casty_local; };
 
 // Identifies a struct in a `field_plan`.
 constexpr std::uint64_t struct_key(std::string_view name, std::uint64_t version,

@@ -4,61 +4,19 @@
 /// Includes cereal.
 #pragma once
 
+#include <array>
 #include <type_traits>
 
 #include "casty/wire/archive.hpp"
+#include "casty/wire/detail/aggregate_flaws.hpp"
 #include "casty/wire/detail/shapes.hpp"
+#include "casty/wire/diagnostics.hpp"  // IWYU pragma: export
 #include "casty/wire/members.hpp"
 #include "casty/wire/schema.hpp"
 
 namespace casty {
 
-/// The position of a field in its struct, from 1.
-template <unsigned Position>
-struct field;
-
-/// Takes the place of the field type in an error. The struct has a base class, so its fields cannot
-/// be listed. Make the base a field, or write serialization functions for cereal.
-struct base_class;
-/// Takes the place of the field type in an error. Built-in arrays are not supported; use
-/// `std::array`.
-struct built_in_array;
-
-/// Diagnostic for a `Type` that cannot be serialized. The field at this position is, or contains, a
-/// `FieldType` for one of these reasons:
-///
-/// - It is neither a number, an enum with a fixed type (`enum class`, `enum e : int`), an
-///   aggregate, a container of these, nor a type with a `casty::stored_as`, or with serialization
-///   functions for cereal.
-/// - It is a container whose elements take no bytes.
-/// - It is stored or sent to other nodes, but its name depends on the compiler, as the name of a
-///   template does. Set a name in `casty::schema`.
-/// - It is a time point of another clock than `std::chrono::system_clock`.
-// diagnostic
-template <class Type, class Place, class FieldType>
-struct cannot_be_serialized;
-
-/// Diagnostic for a field whose type has no default constructor. A value is decoded into a
-/// default-constructed one, so add that constructor, or a `casty::stored_as`.
-// diagnostic
-template <class Type, class Place, class FieldType>
-struct field_needs_a_default_constructor;
-
 namespace wire::detail {
-
-// Maximum number of fields that Boost.PFR supports.
-inline constexpr unsigned fields_max = 100;
-
-struct no_flaw {};
-template <class Owner, unsigned Position, class Type>
-struct flaw_at {};
-template <class Owner, unsigned Position, class Type>
-struct no_default_at {};
-
-// Other enums have a compiler-defined size, and most received values would be undefined behavior.
-template <class Type>
-concept fixed_enum = std::is_enum_v<Type> && portable_number<std::underlying_type_t<Type>> &&
-                     requires { Type{std::underlying_type_t<Type>{}}; };
 
 template <class Type, class... Among>
 inline constexpr bool is_among = (std::is_same_v<Type, Among> || ...);
@@ -80,20 +38,24 @@ struct to_node {
 template <class To, class Type, class Owner, unsigned Position, class... Above>
 consteval auto flaw_of();
 
-// Checks the parts of one field. Errors name the field.
-template <class To, class Owner, unsigned Position, class... Above, class First, class... Rest>
-consteval auto flaw_of_parts(meta::type_list<First, Rest...>) {
-  constexpr auto flaw = detail::flaw_of<To, std::remove_cv_t<First>, Owner, Position, Above...>();
-  if constexpr (!std::is_same_v<std::remove_cv_t<decltype(flaw)>, no_flaw> ||
-                sizeof...(Rest) == 0) {
-    return flaw;
-  } else {
-    return detail::flaw_of_parts<To, Owner, Position, Above...>(meta::type_list<Rest...>{});
-  }
+template <class... Flaws>
+consteval auto first_flaw_among() {
+  constexpr std::array<bool, sizeof...(Flaws) + 1> is_flaw{!__is_same(Flaws, no_flaw)..., true};
+  constexpr unsigned first = [](const bool* each) {
+    unsigned position = 0;
+    while (!each[position]) {
+      ++position;
+    }
+    return position;
+  }(is_flaw.data());
+  return meta::at<meta::type_list<Flaws..., no_flaw>, first>{};
 }
-template <class To, class Owner, unsigned Position, class... Above>
-consteval no_flaw flaw_of_parts(meta::type_list<>) {
-  return {};
+
+// Checks the parts of one field. Errors name the field.
+template <class To, class Owner, unsigned Position, class... Above, class... Parts>
+consteval auto flaw_of_parts(meta::type_list<Parts...>) {
+  return detail::first_flaw_among<
+      decltype(detail::flaw_of<To, std::remove_cv_t<Parts>, Owner, Position, Above...>())...>();
 }
 
 template <class To, class Owner, unsigned Position, class... Above, class First, class... Rest>
@@ -117,9 +79,14 @@ consteval no_flaw flaw_of_fields(meta::type_list<>) {
 }
 
 // Checks all messages of a ref, because the receiver of the ref can send any of them.
-template <class To, class Ref, class Owner, unsigned Position, class... Above, class... Messages>
-consteval auto flaw_of_messages(meta::type_list<Messages...>) {
-  return detail::flaw_of_parts<To, Owner, Position, Above..., Ref>(meta::type_list<Messages...>{});
+template <class To, class Ref, class Owner, unsigned Position, class... Above>
+consteval auto flaw_of_ref() {
+  using accepted = typename shape<Ref>::protocol;
+  if constexpr (marked_local<accepted>) {
+    return flaw_at<Owner, Position, marked_as_local<accepted>>{};
+  } else {
+    return detail::flaw_of_parts<To, Owner, Position, Above..., Ref>(messages_of<accepted>{});
+  }
 }
 
 // True if a value can be decoded: into a default-constructed object, or from all its fields at
@@ -154,54 +121,67 @@ concept makes_stored_parts = shape<Type>::keyword != "array" && shape<Type>::key
 template <class To, class Type>
 concept is_made_for = can_be_made<Type> && (To::takes_addresses || std::is_move_assignable_v<Type>);
 
-// Checks an aggregate for the reasons why its fields cannot be bound.
-template <class Type, class Owner, unsigned Position>
-consteval auto flaw_of_shape() {
-  if constexpr ((meta::initializer_count<Type>) > fields_max) {
-    return flaw_at<Owner, Position, Type>{};
-  } else if constexpr (meta::has_base_class<Type>) {
-    return flaw_at<Type, 1, base_class>{};
-  } else if constexpr (meta::array_position<Type> != meta::initializer_count<Type>) {
-    return flaw_at<Type, meta::array_position<Type> + 1, built_in_array>{};
-  } else {
-    return no_flaw{};
-  }
-}
+template <class Parts>
+inline constexpr bool has_constant_part = false;
+template <class... Parts>
+inline constexpr bool has_constant_part<meta::type_list<Parts...>> = (holds_constant<Parts> || ...);
+
+// A struct whose fields are found by counting and binding them.
+template <class Type>
+concept plain_aggregate = derived_layout<Type> && !adapted_for_hana<Type>;
+
+// True if the fields of such a struct cannot be bound.
 template <class Type>
 inline constexpr bool has_odd_shape = false;
-template <derived_layout Type>
-  requires(!adapted_for_hana<Type>)
+template <plain_aggregate Type>
 inline constexpr bool has_odd_shape<Type> =
-    !std::is_same_v<decltype(detail::flaw_of_shape<Type, Type, 0>()), no_flaw>;
+    !std::is_same_v<decltype(detail::flaw_of_shape<Type>()), no_flaw>;
 
-// An aggregate lacks its default constructor because of a field.
-template <class To, class Type, class Owner, unsigned Position, class... Above>
-consteval auto flaw_without_default() {
-  if constexpr (derived_layout<Type> && !adapted_for_hana<Type> && !has_odd_shape<Type>) {
-    using of_field = decltype(detail::flaw_of_fields<To, Type, 1, Above..., Type>(members<Type>{}));
-    return std::conditional_t<std::is_same_v<of_field, no_flaw>, flaw_at<Owner, Position, Type>,
-                              of_field>{};
+// The flaw of a struct, as that of the field which contains the struct.
+template <class Owner, unsigned Position, class Flaw>
+struct seen_from {
+  using type = Flaw;
+};
+template <class Owner, unsigned Position, template <class, class, class> class Diagnostic,
+          class Inner, unsigned Place, class Type>
+  requires(Position != 0)
+struct seen_from<Owner, Position, found_flaw<Diagnostic, Inner, Place, Type>> {
+  using type = found_flaw<Diagnostic, Owner, Position,
+                          std::conditional_t<Place == 0, Type, nested<Inner, field<Place>, Type>>>;
+};
+
+template <class To, class Struct, class... Above>
+consteval auto flaw_of_struct() {
+  constexpr bool has_default = std::is_default_constructible_v<Struct>;
+  constexpr bool takes_constants = To::takes_addresses && !has_default;
+  if constexpr (adapted_for_hana<Struct>) {
+    return detail::flaw_of_fields<To, Struct, 1, Above..., Struct>(members<Struct>{});
+  } else if constexpr (constexpr auto found = detail::flaw_of_aggregate<Struct, takes_constants>();
+                       !std::is_same_v<decltype(found), const no_flaw>) {
+    return found;
   } else {
-    return no_default_at<Owner, Position, Type>{};
+    using of_field =
+        decltype(detail::flaw_of_fields<To, Struct, 1, Above..., Struct>(members<Struct>{}));
+    if constexpr (std::is_same_v<of_field, no_flaw> && !has_default && !is_made_for<To, Struct>) {
+      return flaw_at<Struct, 0, Struct>{};
+    } else {
+      return of_field{};
+    }
   }
 }
 
 template <class To, class Type, class Owner, unsigned Position, class... Above>
-consteval auto flaw_of() {
-  if constexpr (portable_number<Type> || fixed_enum<Type> || is_among<Type, Above...>) {
-    return no_flaw{};
-  } else if constexpr (converted<Type>) {
-    return detail::flaw_of<To, stored_form<Type>, Owner, Position, Above...>();
-  } else if constexpr (counted<Type> && all_take_no_byte<typename shape<Type>::parts>) {
-    return flaw_at<Owner, Position, Type>{};
-  } else if constexpr (is_address<Type> && !To::takes_addresses) {
+consteval auto flaw_of_shaped() {
+  using parts = typename shape<Type>::parts;
+  if constexpr ((counted<Type> && all_take_no_byte<parts>) ||
+                (is_address<Type> && !To::takes_addresses)) {
     return flaw_at<Owner, Position, Type>{};
   } else if constexpr (requires { typename shape<Type>::protocol; }) {
-    return detail::flaw_of_messages<To, Type, Owner, Position, Above...>(
-        messages_of<typename shape<Type>::protocol>{});
-  } else if constexpr (shaped<Type> && !makes_its_parts<Type> &&
-                       !has_empty_parts<typename shape<Type>::parts>) {
-    using parts = typename shape<Type>::parts;
+    return detail::flaw_of_ref<To, Type, Owner, Position, Above...>();
+  } else if constexpr (has_constant_part<parts> && has_empty_parts<parts> &&
+                       shape<Type>::keyword != "pointer") {
+    return found_flaw<field_cannot_be_assigned, Owner, Position, Type>{};
+  } else if constexpr (!makes_its_parts<Type> && !has_empty_parts<parts>) {
     using in_store =
         decltype(detail::flaw_of_parts<to_store, Owner, Position, Above..., Type>(parts{}));
     if constexpr (makes_stored_parts<Type> && std::is_same_v<in_store, no_flaw>) {
@@ -209,31 +189,38 @@ consteval auto flaw_of() {
     } else {
       return flaw_at<Owner, Position, Type>{};
     }
-  } else if constexpr (shaped<Type>) {
-    return detail::flaw_of_parts<To, Owner, Position, Above..., Type>(
-        typename shape<Type>::parts{});
-  } else if constexpr (std::is_pointer_v<Type> || std::is_array_v<Type> || std::is_enum_v<Type>) {
-    return flaw_at<Owner, Position, Type>{};
-  } else if constexpr (!std::is_default_constructible_v<Type> && !is_made_for<To, Type>) {
-    return detail::flaw_without_default<To, Type, Owner, Position, Above...>();
-  } else if constexpr (To::takes_addresses && !has_a_name<Type>) {
-    return flaw_at<Owner, Position, Type>{};
-  } else if constexpr (has_odd_shape<Type>) {
-    return detail::flaw_of_shape<Type, Owner, Position>();
-  } else if constexpr (derived_layout<Type>) {
-    return detail::flaw_of_fields<To, Type, 1, Above..., Type>(members<Type>{});
-  } else if constexpr (known_to_cereal<Type>) {
-    return no_flaw{};
   } else {
-    return flaw_at<Owner, Position, Type>{};
+    return detail::flaw_of_parts<To, Owner, Position, Above..., Type>(parts{});
   }
 }
 
-template <class Owner, unsigned Position, class Type>
-cannot_be_serialized<Owner, field<Position>, Type> explain(flaw_at<Owner, Position, Type>);
-template <class Owner, unsigned Position, class Type>
-field_needs_a_default_constructor<Owner, field<Position>, Type> explain(
-    no_default_at<Owner, Position, Type>);
+template <class To, class Type, class Owner, unsigned Position, class... Above>
+consteval auto flaw_of() {
+  if constexpr (portable_number<Type> || fixed_enum<Type> || is_among<Type, Above...>) {
+    return no_flaw{};
+  } else if constexpr (marked_local<Type>) {
+    return flaw_at<Owner, Position, marked_as_local<Type>>{};
+  } else if constexpr (converted<Type>) {
+    return detail::flaw_of<To, stored_form<Type>, Owner, Position, Above...>();
+  } else if constexpr (shaped<Type>) {
+    return detail::flaw_of_shaped<To, Type, Owner, Position, Above...>();
+  } else if constexpr (std::is_pointer_v<Type> || std::is_array_v<Type> || std::is_enum_v<Type>) {
+    return flaw_at<Owner, Position, Type>{};
+  } else if constexpr (!std::is_default_constructible_v<Type> && !plain_aggregate<Type>) {
+    return found_flaw<field_needs_a_default_constructor, Owner, Position, Type>{};
+  } else if constexpr (To::takes_addresses && !has_a_name<Type>) {
+    return flaw_at<Owner, Position, Type>{};
+  } else if constexpr (derived_layout<Type>) {
+    using of_struct = decltype(detail::flaw_of_struct<To, Type, Above...>());
+    return typename seen_from<Owner, Position, of_struct>::type{};
+  } else if constexpr (!known_to_cereal<Type>) {
+    return flaw_at<Owner, Position, Type>{};
+  } else if constexpr (!readable_by_cereal<Type>) {
+    return flaw_at<Owner, Position, without_load_function<Type>>{};
+  } else {
+    return no_flaw{};
+  }
+}
 
 template <class Type, class To = to_store>
 using flaw = decltype(detail::flaw_of<To, Type, Type, 0>());

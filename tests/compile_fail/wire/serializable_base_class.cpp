@@ -1,4 +1,5 @@
-// expect: cannot_be_serialized<Renamed, casty::field<1>, casty::base_class>
+// expect: casty::wire: a field cannot be serialized
+// expect-note: cannot_be_serialized<Renamed, casty::field<1>, casty::base_class>
 #include <string>
 
 #include "casty/wire/codec.hpp"

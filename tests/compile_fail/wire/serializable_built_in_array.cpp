@@ -1,4 +1,5 @@
-// expect: cannot_be_serialized<Measured, casty::field<2>, casty::built_in_array>
+// expect: casty::wire: a field cannot be serialized
+// expect-note: cannot_be_serialized<Measured, casty::field<2>, casty::built_in_array>
 #include <array>
 
 #include "casty/wire/codec.hpp"

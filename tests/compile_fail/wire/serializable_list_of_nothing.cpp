@@ -1,4 +1,5 @@
-// expect: cannot_be_serialized<Counted, casty::field<1>, std::vector<std::monostate>
+// expect: casty::wire: a field cannot be serialized
+// expect-note: cannot_be_serialized<Counted, casty::field<1>, std::vector<std::monostate>
 #include <variant>
 #include <vector>
 

@@ -1,4 +1,5 @@
-// expect: cannot_be_serialized<Painted, casty::field<2>, Colour>
+// expect: casty::wire: a field cannot be serialized
+// expect-note: cannot_be_serialized<Painted, casty::field<2>, Colour>
 #include <cstdint>
 
 #include "casty/wire/codec.hpp"

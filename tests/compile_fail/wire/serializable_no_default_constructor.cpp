@@ -1,4 +1,5 @@
-// expect: field_needs_a_default_constructor<Priced, casty::field<2>, Money>
+// expect: casty::wire: a field cannot be read, because its type has no default
+// expect-note: field_needs_a_default_constructor<Priced, casty::field<2>, Money>
 #include "casty/wire/codec.hpp"
 
 struct Money {

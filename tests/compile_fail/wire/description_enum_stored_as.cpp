@@ -1,0 +1,19 @@
+// expect: stored_as_is_ignored_for*Color*always stored as its number
+// lines: g++ 25 clang 45
+// flags: -Werror=deprecated-declarations
+#include "casty/wire/codec.hpp"
+
+#ifdef CASTY_CONTROL
+enum Color { red };
+#else
+enum class Color : std::uint8_t { red };
+#endif
+template <>
+struct casty::stored_as<Color> {
+  static std::string to_stored(Color /*color*/) { return "red"; }
+  static Color from_stored(const std::string& /*text*/) { return Color::red; }
+};
+
+void store(casty::wire::byte_buffer& to, const Color& value) {
+  casty::wire::encode_stored(to, value);
+}
