@@ -16,6 +16,7 @@
 #include "casty/wire/description.hpp"
 #include "casty/wire/detail/spelling.hpp"
 #include "casty/wire/detail/whole_value.hpp"
+#include "casty/wire/guesses.hpp"
 #include "casty/wire/maker.hpp"
 #include "casty/wire/schema.hpp"
 #include "casty/wire/serializable.hpp"
@@ -60,6 +61,9 @@ struct writer {
 
 template <class Type>
 void encode_with(byte_buffer& to, const Type& value, origin read_from) {
+  if constexpr (is_guessed<Type>) {
+    casty::detail::warn<guess_warning<Type>>();
+  }
   detail::encode_value(to, read_from, kind_of_value<Type>, &writer<Type>::write,
                        __builtin_addressof(value));
 }

@@ -1,0 +1,16 @@
+// expect: comparator_is_not_serialized*Scores*casty::field<1>*comparator or hasher is lost
+// lines: g++ 20 clang 30
+// flags: -Werror=deprecated-declarations
+#include "casty/wire/codec.hpp"
+
+struct Scores {
+#ifdef CASTY_CONTROL
+  std::set<int> best;
+#else
+  std::set<int, bool (*)(int, int)> best;
+#endif
+};
+
+void store(casty::wire::byte_buffer& to, const Scores& value) {
+  casty::wire::encode_stored(to, value);
+}
