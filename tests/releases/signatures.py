@@ -31,6 +31,11 @@ JOINING = ("::", "&&", "|")
 TYPE_WORDS = {"int", "long", "short", "char", "double", "auto", "const"}
 # The new spelling of a released signature, if its types are the same, as with a new alias.
 RESPELLED = {
+    # A second overload takes the calls without a name.
+    "casty::actor_system::spawn(behavior<Protocol>, std::string_view = _, const spawn_options& = _)"
+    " | template<class Protocol> actor_ref<Protocol>":
+        "casty::actor_system::spawn(behavior<Protocol>, std::string_view, const spawn_options& = _)"
+        " | template<class Protocol> actor_ref<Protocol>",
     # A concept has taken the place of a `requires` clause.
     "casty::wire::load(input_archive&, std::optional<Part>&) | template<class Part> void":
         "casty::wire::load(input_archive&, std::optional<Part>&)"

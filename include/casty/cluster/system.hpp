@@ -79,16 +79,16 @@ class lookup_request_of final : public lookup_request {
 };
 
 // The diagnostic for the first message that cannot be sent.
-template <class First, class... Rest>
-consteval auto unsendable_among(meta::type_list<First, Rest...>) {
-  if constexpr (sizeof...(Rest) == 0 || !wire::sendable<First>) {
-    return wire::detail::flaw<First, wire::detail::to_node>{};
+template <class Protocol, class... Messages>
+consteval auto unsendable_among(meta::type_list<Messages...>) {
+  if constexpr (wire::detail::marked_local<Protocol>) {
+    return wire::detail::flaw_at<Protocol, 0, marked_as_local<Protocol>>{};
   } else {
-    return detail::unsendable_among(meta::type_list<Rest...>{});
+    return wire::detail::first_flaw_among<wire::detail::flaw<Messages, wire::detail::to_node>...>();
   }
 }
 template <class Protocol>
-using unsendable_message_of = decltype(detail::unsendable_among(messages_of<Protocol>{}));
+using unsendable_message_of = decltype(detail::unsendable_among<Protocol>(messages_of<Protocol>{}));
 template <class Protocol>
 inline constexpr bool is_sendable =
     std::is_same_v<unsendable_message_of<Protocol>, wire::detail::no_flaw>;
@@ -98,7 +98,7 @@ inline constexpr bool is_sendable =
 template <class Protocol>
 inline constexpr bool can_be_found = is_sendable<Protocol> && wire::detail::has_a_name<Protocol>;
 
-// Called by `actor_system::spawn`. Registers the protocol when the program starts. All nodes of a
+// Called by a `spawn` with a name. Registers the protocol when the program starts. All nodes of a
 // program therefore know the protocol if one source file spawns such an actor and includes this
 // header.
 template <class Protocol>
@@ -159,8 +159,9 @@ class journal;
 /// Other nodes can look up every named actor without a parent, whether it was spawned through this
 /// class, through an `actor_system&`, or by an actor. There are two conditions:
 ///
-/// - All messages of its protocol can be sent between nodes.
-/// - A source file that spawns such an actor includes `casty/cluster.hpp`.
+/// - All messages of its protocol can be sent between nodes, and the protocol is not marked with
+///   `static constexpr bool casty_local = true;`.
+/// - A source file that spawns such an actor with a name includes `casty/cluster.hpp`.
 ///
 /// If a looked-up actor does not fulfill them, the log names it.
 ///

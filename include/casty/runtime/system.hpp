@@ -90,7 +90,7 @@ class actor_system {
   /// @throws      `casty::error` with name_taken, bad_name or system_terminated. With bad_behavior
   ///              if `first` is `same`, `unhandled` or `restart`.
   template <class Protocol>
-  actor_ref<Protocol> spawn(behavior<Protocol> first, std::string_view name = {},
+  actor_ref<Protocol> spawn(behavior<Protocol> first, std::string_view name,
                             const spawn_options& options = {}) {
     register_protocol(detail::protocol_tag<Protocol>{});
     const detail::actor_handle made = detail::spawn_top(services_, std::move(first), name, options);
@@ -98,6 +98,14 @@ class actor_system {
       detail::publish_actor(services_, made, detail::identity_of<Protocol>());
     }
     return detail::ref_access::make<Protocol>(made);
+  }
+  /// The same without a name: `spawn(first)`, or `spawn(first, {}, options)`. No other node can
+  /// look up the actor, so casty does not examine whether its messages can be serialized.
+  template <class Protocol>
+  actor_ref<Protocol> spawn(behavior<Protocol> first, const char (& /*no_name*/)[1] = "",
+                            const spawn_options& options = {}) {
+    return detail::ref_access::make<Protocol>(
+        detail::spawn_top(services_, std::move(first), {}, options));
   }
 
   /// Stops an actor, like `actor_context::stop`.
