@@ -66,7 +66,8 @@ namespace behaviors {
 /// - An exception fails only its command. The ask then fails with `errc::handler_failed`.
 /// - Handlers cannot wait. All entities of a type share them, on several threads.
 ///
-/// @tparam State  Must be copyable. Snapshots need a serializable one.
+/// @tparam State  Must be copyable. Snapshots need a serializable one, and default snapshots a
+///                `wire::proven` one.
 template <class State, class OnEvent, class OnCommand, class... Calls>
 [[nodiscard]] entity_behavior<typename OnCommand::protocol> entity(
     State initial_state, OnEvent on_event, OnCommand on_command,

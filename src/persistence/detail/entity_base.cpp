@@ -45,6 +45,14 @@ void refuse_empty_batches(std::string_view entity) {
                   "': commands_per_write is 0; use 1 for one write per command, or more");
 }
 
+stored_value encode_state(const stored_type& type, const wire::detail::value_kind& kind,
+                          wire::detail::value_writer write, const void* state) {
+  wire::byte_buffer buffer;
+  wire::detail::encode_value(buffer, wire::detail::origin::storage, kind, write, state);
+  const byte_view bytes = buffer.view();
+  return {type, {bytes.begin(), bytes.end()}};
+}
+
 entity_base::entity_base(cell* self, const std::string& id, const journal& named,
                          std::uint32_t commands_per_write)
     : core_(std::make_unique<entity_core>(*this, self, id, named, commands_per_write)) {}

@@ -32,10 +32,11 @@ entity_kind make_kind(const kind_settings& settings) {
                    .meter = std::make_shared<hosted_meter>()};
   if (kind.code->codec == nullptr) {
     refuse_snapshots(settings.type, kind.snapshots.events);
-  } else if (!settings.snapshots) {
+  } else if (!settings.snapshots && kind.code->codec->guess.empty()) {
     kind.snapshots.events = records_of_a_cached_snapshot;
     kind.cache = cache_label(kind.code->codec->type(), settings.version);
   }
+  kind.lacks_default_snapshots = !settings.snapshots && !kind.cache;
   kind.meter->type = settings.type;
   for (const std::shared_ptr<const performer>& each : kind.code->performers) {
     kind.meter->calls.emplace_back().name = each->name;

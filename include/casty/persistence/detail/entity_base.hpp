@@ -74,17 +74,30 @@ struct state_codec {
   bool (*is_newer_state)(const stored_type& stored);
   stored_value (*save)(const void* state);
   void (*load)(void* state, const stored_snapshot& snapshot, std::string_view entity);
+  std::string_view guess;  // the field that may lose data; empty if the state is proven
 };
+
+/// Like `stored_value::of`, but without the compiler's warning for a type that is not proven: only
+/// the options show whether the program asks for snapshots.
+[[nodiscard]] stored_value encode_state(const stored_type& type,
+                                        const wire::detail::value_kind& kind,
+                                        wire::detail::value_writer write, const void* state);
 
 template <class State>
 inline constexpr state_codec codec_of_state = {
-    &stored_type::of<State>, &detail::holds_whole_state<State>, &detail::holds_newer_state<State>,
-    [](const void* state) { return stored_value::of(*static_cast<const State*>(state)); },
+    &stored_type::of<State>,
+    &detail::holds_whole_state<State>,
+    &detail::holds_newer_state<State>,
+    [](const void* state) {
+      return detail::encode_state(stored_type::of<State>(), wire::detail::kind_of_value<State>,
+                                  &wire::detail::writer<State>::write, state);
+    },
     [](void* state, const stored_snapshot& snapshot, std::string_view entity) {
       bool has_skipped = false;  // `is_newer_state` has told that
       *static_cast<State*>(state) =
           detail::decode_event<State>(snapshot.state, entity, snapshot.sequence, &has_skipped);
-    }};
+    },
+    wire::detail::guess_text<State>};
 
 /// The handlers and the state of an entity have the user's types, but its logic should be compiled
 /// only once. So the template `entity_shell` derives from it. It implements the virtual functions

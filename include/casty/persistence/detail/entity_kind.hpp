@@ -53,6 +53,8 @@ struct entity_kind {
   snapshot_policy snapshots = {};
   /// The label of snapshots that are only a cache: see snapshot_cache.hpp.
   std::optional<stored_type> cache = {};
+  /// The options leave the snapshots to casty, but the state is not proven.
+  bool lacks_default_snapshots = false;
   std::shared_ptr<hosted_meter> meter = {};
   std::vector<actor_handle> runners = {};  // one for each performer
 };
