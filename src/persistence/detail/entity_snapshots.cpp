@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "casty/persistence/detail/entity_kind.hpp"
+#include "casty/persistence/detail/lost_fields_log.hpp"
 #include "persistence/entities/snapshot_cache.hpp"
 #include "persistence/messages/message_format.hpp"
 #include "persistence/storage_host.hpp"
@@ -183,8 +184,11 @@ task<void> entity_snapshots::load(entity_base& entity, entity_log& log,
       co_return;
     }
   }
+  std::string_view lost;
   try {
+    const wire::detail::lost_fields_watch watch;
     codec.load(entity.state(), snapshot, outdated.entity);
+    lost = watch.found();
   } catch (const error& failure) {
     if (is_outdated && failure.code() == errc::schema_mismatch) {
       throw_without_events(outdated);
@@ -193,8 +197,20 @@ task<void> entity_snapshots::load(entity_base& entity, entity_log& log,
   } catch (...) {
     throw unreadable_snapshot::from_current_exception(snapshot.sequence);
   }
+  // Within a class with functions for cereal, lost fields do not make the schema outdated.
+  if (!lost.empty() && !is_outdated) {
+    const bool has_events = co_await has_all_events(log, snapshot.sequence);
+    if (has_events) {
+      logger_of(log).info("snapshot lacks the fields of a struct; replaying all events instead",
+                          {{"entity", log.id()}, {"struct", lost}});
+      entity.reset_state();
+      co_return;
+    }
+  }
   log.continue_after(snapshot.sequence);
-  if (is_outdated && !is_newer && lacks_fields(outdated.stored, outdated.state)) {
+  if (!lost.empty()) {
+    warn_of_lost_fields(logger_of(log), log.id(), outdated.stored.name, lost);
+  } else if (is_outdated && !is_newer && lacks_fields(outdated.stored, outdated.state)) {
     log_defaulted(logger_of(log), outdated);
   }
 }

@@ -9,6 +9,7 @@
 
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/detail/entity_kind.hpp"
+#include "casty/persistence/detail/lost_fields_log.hpp"
 #include "core/check.hpp"
 #include "persistence/current_failure.hpp"
 #include "runtime/messaging/limited_log.hpp"
@@ -64,6 +65,8 @@ task<void> entity_state::replay() {
     messages_->reset();
   }
   const entity_snapshots::start begun = co_await snapshots_.restore(*entity_, log_);
+  const logger system_log(system_of(log_.actor()));
+  lost_fields_log losses;
   for (bool has_more = true; has_more;) {
     auto loading = log_.load_next().outcome();
     result<event_page> reply = co_await loading;
@@ -77,9 +80,10 @@ task<void> entity_state::replay() {
         break;
       }
     }
-    has_more = log_.apply(page, [this](const stored_value& event, std::uint64_t sequence) {
+    has_more = log_.apply(page, [&](const stored_value& event, std::uint64_t sequence) {
       count_bytes(event.bytes.size() + record_overhead_bytes);
-      return apply(event, sequence);
+      const auto apply_event = [&] { return apply(event, sequence); };
+      return losses.watch(system_log, log_.id(), event.type, apply_event);
     });
   }
   snapshots_.end_replay(begun);

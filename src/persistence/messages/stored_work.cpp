@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "casty/persistence/detail/lost_fields_log.hpp"
 #include "casty/persistence/event_sourcing.hpp"
 #include "persistence/current_failure.hpp"
 #include "persistence/entities/outside_calls.hpp"
@@ -58,6 +60,7 @@ class work_turn {
   [[nodiscard]] const stored_reminder* first_reminder(wall_ms due) const;
   void report_poison(const stored_message& message, const std::string& item,
                      const std::string& reason, bool is_new) const;
+  void report_lost_fields(const stored_message& message, std::string_view lost) const;
   [[nodiscard]] task<journal_status> handle(message_readers readers, const stored_message& message,
                                             command_draft& draft);
   [[nodiscard]] task<void> receive(const open_call& call);
@@ -97,6 +100,17 @@ void work_turn::report_poison(const stored_message& message, const std::string& 
   event_stream(&system).publish(failed);
 }
 
+// Once for each type, because a reminder may repeat. The address of the whole label is the key of
+// another warning.
+void work_turn::report_lost_fields(const stored_message& message, std::string_view lost) const {
+  system_services& system = *system_of(actor());
+  const void* const key = &stored_type(message.label()).label().description;
+  const auto is_first = [key](std::set<const void*>& logged) { return logged.insert(key).second; };
+  if (system.measures.newer_types.change(is_first)) {
+    warn_of_lost_fields(logger(&system), state_->log().id(), message.name, lost);
+  }
+}
+
 // Returns the failure of a poison message. Only a failure of the journal is one of the actor.
 task<journal_status> work_turn::handle(message_readers readers, const stored_message& message,
                                        command_draft& draft) {
@@ -106,7 +120,11 @@ task<journal_status> work_turn::handle(message_readers readers, const stored_mes
   command_batch::stored_command stored{&draft};
   std::optional<decoded_message> decoded;
   try {
+    const wire::detail::lost_fields_watch watch;
     decoded = read_message(readers, message);
+    if (!watch.found().empty()) [[unlikely]] {
+      report_lost_fields(message, watch.found());
+    }
   } catch (...) {
     stored.failure = current_failure();
   }

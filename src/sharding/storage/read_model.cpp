@@ -109,7 +109,8 @@ task<bool> read_model::take_page(const event_stream_page& page, permission_check
       if (event.entity == marker_entity) {
         reached.marker = event.sequence;
       } else if (layout_->is_in_part(event.entity, part_)) {
-        auto handling = running.on_event(event);
+        auto handling = losses_.watch(log_, event.entity, event.event.type,
+                                      [&] { return running.on_event(event); });
         if (detail::task_access::has_frame(handling)) {
           co_await handling;
         }

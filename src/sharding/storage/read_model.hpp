@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "casty/persistence/detail/lost_fields_log.hpp"
 #include "sharding/storage/gap_search.hpp"
 #include "sharding/storage/projection_offset.hpp"
 #include "sharding/storage/type_projections.hpp"
@@ -67,6 +68,7 @@ class read_model {
                                  std::uint32_t former_parts) const;
 
   logger log_;
+  detail::lost_fields_log losses_;
   const storage_layout* layout_;
   std::uint32_t part_;
   projection_definition definition_;
