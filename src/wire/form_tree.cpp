@@ -64,6 +64,7 @@ void describe_fixed(form& made) {
       !made.node->text.starts_with("enum<")) {
     return;
   }
+  made.functions = made.names->functions;
   if (made.numerator > 0 && made.numerator <= nanoseconds && made.denominator > 0 &&
       nanoseconds % made.denominator == 0) {
     made.kind = form_kind::time;
@@ -86,6 +87,7 @@ void describe_struct(form& made) {
 form_kind kind_of_container(const form& made) {
   const form& first = *made.parts.front();
   const bool is_byte = first.kind == form_kind::integer && first.check == nullptr &&
+                       first.functions == nullptr &&
                        (first.node->text == "u8" || first.label == "byte");
   switch (made.node->kind) {
     case schema_kind::list:

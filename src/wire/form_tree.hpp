@@ -46,7 +46,8 @@ struct form {
   /// Of the fields or the alternatives; of an enum, by value. A word is empty if it is unknown.
   std::vector<std::string_view> words = {};
   std::vector<const form*> parts = {};
-  void (*check)(byte_view bytes) = nullptr;  // see `type_names`
+  void (*check)(byte_view bytes) = nullptr;       // see `type_names`
+  const detail::enum_codec* functions = nullptr;  // of an enum: only they can interpret its bytes
   bool is_signed = false;
   bool has_unique_keys = false;
   // The unit of a duration or a time, in seconds. 0: it is a plain number.

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "casty/wire/json.hpp"
+#include "wire/enum_bytes.hpp"
 #include "wire/json_lexer.hpp"
 #include "wire/json_scalars.hpp"
 
@@ -217,7 +218,22 @@ class json_reader {
                                     " to " +
                                     std::to_string(static_cast<std::uint64_t>(least + count - 1)))};
     }
-    put_number(*number, size);
+    type.functions == nullptr ? put_number(*number, size) : put_enum(type, *number);
+  }
+
+  // The enum's writing function may index a table of its enumerators, so it never gets a number
+  // beyond the known ones. Such a number is valid only if it is its own stored form.
+  void put_enum(const form& type, wide_integer number) {
+    const std::size_t begin = bytes_.size();
+    const auto bits = static_cast<std::uint64_t>(number);
+    if (type.kind == form_kind::enumeration && bits >= type.words.size()) {
+      put_number(number, type.node->size);
+    } else {
+      bytes_ += bytes_of_enum(*type.functions, bits).value_or("");
+    }
+    if (!is_read_as(*type.functions, std::string_view(bytes_).substr(begin), bits)) {
+      throw json_mistake{"the value is not a valid " + std::string(type.label)};
+    }
   }
 
   [[nodiscard]] static std::string_view wanted(const form& type) noexcept {

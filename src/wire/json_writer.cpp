@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "casty/wire/json.hpp"
+#include "wire/enum_bytes.hpp"
 
 namespace casty::wire {
 
@@ -91,12 +92,24 @@ class json_writer {
     }
   }
 
-  void write_integer(const form& type) {
+  [[nodiscard]] wide_integer read_unsigned(const form& type) {
     const std::uint64_t size = type.node->size;
+    if (type.functions != nullptr) {
+      if (type.functions->read == nullptr) {
+        throw opaque_value();
+      }
+      return read_enum(*type.functions, from_) % (wide_integer{1} << (8 * size));
+    }
     wide_integer number = 0;
     for (std::uint64_t at = 0; at < size; ++at) {
       number += wide_integer{from_.read_number<std::uint8_t>()} << (8 * at);
     }
+    return number;
+  }
+
+  void write_integer(const form& type) {
+    const std::uint64_t size = type.node->size;
+    wide_integer number = read_unsigned(type);
     if (const wide_integer count = wide_integer{1} << (8 * size);
         type.is_signed && 2 * number >= count) {
       number -= count;

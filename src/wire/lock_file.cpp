@@ -9,6 +9,7 @@
 #include "casty/core/error.hpp"
 #include "wire/json_scalars.hpp"
 #include "wire/lock_names.hpp"
+#include "wire/lock_traits.hpp"
 #include "wire/schema_tree.hpp"
 
 namespace casty::wire {
@@ -56,6 +57,10 @@ bool add_line(lock_file& file, std::string_view line) {
     file.names.emplace(line.substr(0, words), line.substr(words + 1));
     return true;
   }
+  if (line.starts_with(trait_prefix) && words != std::string_view::npos) {
+    file.traits.emplace(line.substr(0, words), line.substr(words + 1));
+    return true;
+  }
   const std::size_t digits = line.rfind(" 0x");
   if (!line.starts_with(sample_prefix) || digits == std::string_view::npos) {
     return false;
@@ -97,11 +102,13 @@ lock_file lock_file::parse(std::string_view text) {
 
 std::string detail::lock_text_of(const locked_program& program) {
   std::set<std::string> lines;
+  std::set<std::string> traits;
   std::set<std::string> names;
   for (const locked_type* const each : program.types) {
     const type_label& label = each->label;
     lines.insert(std::string(label.name) + ' ' + fingerprint_text_of(label.description) + ' ' +
                  std::string(label.description) + '\n');
+    traits.merge(trait_lines_of(*each));
     names.merge(name_lines_of(*each));
   }
   for (const locked_sample& each : program.samples) {
@@ -109,7 +116,7 @@ std::string detail::lock_text_of(const locked_program& program) {
                  digits_of(each.bytes) + '\n');
   }
   std::string text;
-  for (const std::set<std::string>* const kind : {&lines, &names}) {
+  for (const std::set<std::string>* const kind : {&lines, &traits, &names}) {
     for (const std::string& each : *kind) {
       text += each;
     }

@@ -1,9 +1,12 @@
 /// @file
-/// The text of a `schema_lock`. It has three kinds of lines:
+/// The text of a `schema_lock`. It has four kinds of lines:
 ///
 ///     NAME FINGERPRINT DESCRIPTION
 ///     sample DESCRIPTION BYTES
+///     #trait NAME/VERSION @PATH TRAIT
 ///     names NAME/VERSION @PATH WORDS
+///
+/// Release 0.5 reads the line of a trait as a comment.
 #pragma once
 
 #include <map>
@@ -16,6 +19,7 @@
 namespace casty::wire {
 
 inline constexpr std::string_view names_prefix = "names ";
+inline constexpr std::string_view trait_prefix = "#trait ";
 
 /// It refers to the text.
 struct lock_file {
@@ -27,6 +31,7 @@ struct lock_file {
   std::vector<type_label> types;
   std::map<std::string_view, std::string_view> samples;     // by description, as `digits_of` writes
   std::multimap<std::string_view, std::string_view> names;  // the words, by the rest of their line
+  std::multimap<std::string_view, std::string_view> traits;  // likewise
 };
 
 /// Hexadecimal, and never empty.

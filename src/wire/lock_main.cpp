@@ -120,6 +120,11 @@ int lock_main(const locked_program& program, int count, const char* const* argum
         !lock_file::parse(lock_text_of(program)).names.empty()) {
       std::cout << "The lock has no names, so it misses fields and enumerators that have moved. "
                    "Write it again with --write, from the sources of its release.\n";
+    } else if (lock_file::parse(lock).traits.empty() &&
+               !lock_file::parse(lock_text_of(program)).traits.empty()) {
+      std::cout << "If casty 0.5 has written the lock, it misses changes of multimaps, multisets "
+                   "and the functions of enums. Write it again with --write, from the sources of "
+                   "its release.\n";
     }
     if (worst == compatibility::broken) {
       std::cerr << "This program cannot read all that the locked release sends or has stored.\n";

@@ -8,6 +8,7 @@
 #include "wire/field_plan.hpp"
 #include "wire/lock_file.hpp"
 #include "wire/lock_names.hpp"
+#include "wire/lock_traits.hpp"
 #include "wire/spelling.hpp"
 
 namespace casty::wire {
@@ -134,6 +135,7 @@ judgement judge(const detail::locked_program& program, const locked_type& type,
     }
     if (const locked_type* const reader = is_locked ? &type : reader_of(type, each)) {
       worst.keep_worse(judge_names(*reader, each, lock));
+      worst.keep_worse(judge_traits(program, *reader, each, lock));
     }
   }
   if (!is_locked && worst.verdict == compatibility::same) {

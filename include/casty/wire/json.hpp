@@ -12,16 +12,22 @@
 #include <string_view>
 #include <type_traits>
 
+#include "casty/core/detail/diagnostic.hpp"
 #include "casty/wire/detail/names.hpp"
 
 namespace casty {
 
 // diagnostic
 /// Diagnostic for a `Type` that is or contains one of these: a ref, a pointer, a struct that
-/// contains itself, a type with functions for cereal, an optional in an optional, or a
-/// variant in which two alternatives have the same name.
+/// contains itself, a class with functions for cereal, an enum whose functions for cereal are
+/// versioned or cannot read, an optional in an optional, or a variant in which two alternatives
+/// have the same name.
 template <class Type, class Part>
-struct has_no_json_form;
+struct has_no_json_form : detail::diagnostic {
+  static_assert(detail::is_free_of<has_no_json_form>,
+                "casty::json: this part of the type has no JSON form; replace it with a type that "
+                "docs/http.md lists, or give a class a casty::stored_as");
+};
 
 struct json_options {
   /// Writes integers of 64 bits as text, because JavaScript rounds those above 2^53.
@@ -71,6 +77,8 @@ consteval bool lacks_own_json_form() {
     return can_be_null<typename Type::value_type>;
   } else if constexpr (keyword == "variant") {
     return !detail::have_distinct_labels(typename shape<Type>::parts{});
+  } else if constexpr (enum_with_functions<Type>) {
+    return !enum_with_codec<Type>;
   } else {
     return is_address<Type> || keyword == "ref" || keyword == "pointer" ||
            (std::is_class_v<Type> && !shaped<Type> && !converted<Type> && !derived_layout<Type>);
@@ -97,7 +105,7 @@ consteval auto json_flaw_of(meta::type_list<First, Rest...> /*parts*/) {
   }
 }
 
-/// An incomplete type that names the first flaw of these parts of `Type`; otherwise `void`.
+/// The diagnostic that names the first flaw of these parts of `Type`; otherwise `void`.
 template <class Type, class Parts>
 auto find_json_complaint() {
   if constexpr (!sendable<Type>) {
@@ -136,7 +144,7 @@ template <class Type>
     wire::encode_stored(bytes, value);
     return wire::detail::json_of_bytes(wire::detail::forms_of<Type>(), bytes.view(), options);
   } else {
-    return wire::detail::json_complaint<Type>::see();
+    wire::detail::json_complaint<Type>::see();
   }
 }
 
@@ -150,7 +158,7 @@ template <class Type>
     const std::string bytes = wire::detail::bytes_of_json(wire::detail::forms_of<Type>(), json);
     return wire::decode<Type>(std::as_bytes(std::span(bytes)));
   } else {
-    return wire::detail::json_complaint<Type>::see();
+    wire::detail::json_complaint<Type>::see();
   }
 }
 

@@ -145,7 +145,8 @@ template <class... Parts>
 /// Returns one line for each type, ordered by name. A line contains the name, the fingerprint and
 /// the description of the schema. A struct with a `casty::schema<Type>::sample()` has another line,
 /// with the bytes of that value. Further lines have the names of fields, of alternatives, and of
-/// the values of enums from 0 to 127.
+/// the values of enums from 0 to 127. Lines that begin with `#trait` record what a schema omits,
+/// such as whether a map is a multimap.
 ///
 /// @tparam Parts  Protocols, single types, `sent` or `stored`.
 template <class... Parts>
@@ -161,7 +162,8 @@ template <class... Parts>
 /// A name that has moved to another position or value is `broken`, unless the version has changed.
 ///
 /// The schema of a type with serialization functions of its own does not show its fields. Give it a
-/// `sample()`: other bytes with the same version are then `broken`.
+/// `sample()`: other bytes with the same version are then `broken`. Another name of such a type is
+/// `broken`, unless `former_names` lists the locked name, or both samples have the same bytes.
 ///
 /// @throws  `casty::error` with corrupt, and the number of the line, if `lock` is not such a text.
 template <class... Parts>

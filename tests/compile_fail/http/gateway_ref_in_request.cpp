@@ -1,4 +1,5 @@
-// expect: has_no_json_form<Follow, casty::actor_ref<Get>
+// expect: casty::json: this part of the type has no JSON form
+// expect-note: has_no_json_form<Follow, casty::actor_ref<Get>
 #include "casty/http.hpp"
 
 struct Get {

@@ -1,4 +1,5 @@
-// expect: has_no_json_form<Holder, std::optional<std::optional<int>
+// expect: casty::json: this part of the type has no JSON form
+// expect-note: has_no_json_form<Holder, std::optional<std::optional<int>
 #include "casty/wire/json.hpp"
 
 struct Holder {

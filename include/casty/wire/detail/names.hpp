@@ -15,6 +15,8 @@
 #include <utility>
 
 #include "casty/wire/codec.hpp"
+#include "casty/wire/detail/enum_codec.hpp"
+#include "casty/wire/detail/lost_fields.hpp"
 
 namespace casty::wire::detail {
 
@@ -28,6 +30,10 @@ struct type_names {
   void (*check)(byte_view bytes);
   bool repeats_keys;
   std::size_t required_fields;  // bytes with fewer ones cannot be read
+  const enum_codec* functions;  // of an enum that has its own
+  /// Of a class with functions for cereal: true for its name, and for its former names.
+  bool (*is_called)(std::string_view name);
+  bool was_stored_empty;
 };
 
 // The value is never constructed. Unlike an `extern` variable, it may have a type of an unnamed
@@ -163,6 +169,13 @@ template <derived_layout Struct>
 inline constexpr std::size_t required_fields_of<Struct> =
     detail::count_required<Struct>(std::make_index_sequence<member_count<Struct>>{});
 
+template <class Type>
+inline constexpr bool (*name_test_of)(std::string_view) = nullptr;
+template <class Type>
+  requires(std::is_class_v<Type> && !shaped<Type> && !converted<Type> && !derived_layout<Type> &&
+           has_a_name<Type>)
+inline constexpr bool (*name_test_of<Type>)(std::string_view) = &wire::is_called<Type>;
+
 // A static member can be named before its definition, which a recursive type needs.
 template <class Type>
 struct names_of {
@@ -181,7 +194,10 @@ constinit const type_names names_of<Type>::value = {
     spellings_of<Type>,
     check_of<Type>,
     repeats_keys<Type>,
-    required_fields_of<Type>};
+    required_fields_of<Type>,
+    enum_codec_of<Type>,
+    name_test_of<Type>,
+    was_stored_empty<Type>};
 
 /// The names of a stored type, for tools that meet its values in a journal.
 struct named_value {
