@@ -1,4 +1,5 @@
-// expect: cannot_be_serialized<Call, casty::field<2>, std::function<void*()>
+// expect: casty::wire: a field cannot be serialized
+// expect-note: cannot_be_serialized<Call, casty::field<2>, std::function<void*()>
 #include <functional>
 
 #include "casty/cluster.hpp"

@@ -1,4 +1,5 @@
-// expect: cannot_be_serialized<Job, casty::field<2>, *char
+// expect: casty::wire: a field cannot be serialized
+// expect-note: cannot_be_serialized<Job, casty::field<2>, *char
 #include <string>
 
 #include "casty/ddata.hpp"

@@ -1,4 +1,5 @@
-// expect: cannot_be_serialized<Noted, casty::field<1>, std::function<void*()>
+// expect: casty::wire: a field cannot be serialized
+// expect-note: cannot_be_serialized<Noted, casty::field<1>, std::function<void*()>
 #include "../support/ledger_events.hpp"
 
 struct Noted {

@@ -1,4 +1,5 @@
-// expect: cannot_be_serialized<Placed, casty::field<2>, Range<int>
+// expect: casty::wire: a field cannot be serialized
+// expect-note: cannot_be_serialized<Placed, casty::field<2>, Range<int>
 #include <string_view>
 
 #include "casty/actor.hpp"

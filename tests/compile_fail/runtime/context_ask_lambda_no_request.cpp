@@ -1,4 +1,5 @@
-// expect: lambda_makes_no_request_of<Account, Deposit>
+// expect: casty::ask: the lambda does not return a request
+// expect-note: lambda_makes_no_request_of<Account, Deposit>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

@@ -1,4 +1,5 @@
-// expect: lambda_makes_no_request_of<Account, Ping>
+// expect: casty::ask: the lambda does not return a request
+// expect-note: lambda_makes_no_request_of<Account, Ping>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

@@ -1,4 +1,5 @@
-// expect: cannot_be_serialized<Uploaded, casty::field<1>, casty::source<int>
+// expect: casty::wire: a field cannot be serialized
+// expect-note: cannot_be_serialized<Uploaded, casty::field<1>, casty::source<int>
 #include <optional>
 
 #include "casty/sources.hpp"
