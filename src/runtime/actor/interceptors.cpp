@@ -41,7 +41,7 @@ class removed_interceptors {
 void run_hook(cell* self, const interceptor& interceptor, hook_moment moment,
               const std::exception_ptr& failure) {
   const interceptor_operations* operations = interceptor_of(interceptor.behavior);
-  if (operations->hook != nullptr) {
+  if (operations->hook != nullptr && !interceptor.is_replaced) {
     operations->hook(self, interceptor.behavior.slot(), moment, failure);
   }
 }
@@ -61,6 +61,48 @@ std::size_t started_inside(const rare_data& rare, const interceptor* end) noexce
     count += each->started ? 1 : 0;
   }
   return count;
+}
+
+enum interceptor_kind : unsigned { setup_kind = 1, strategy_kind = 2, hooks_kind = 4 };
+
+interceptor_kind kind_of_interceptor(const interceptor& layer) noexcept {
+  const interceptor_operations* operations = interceptor_of(layer.behavior);
+  if (operations->strategy != nullptr) {
+    return strategy_kind;
+  }
+  return operations->hook != nullptr ? hooks_kind : setup_kind;
+}
+
+// A state is the group of interceptors that one handler has returned. An interceptor is replaced
+// if a later state has one of its kind. Inner interceptors of the same state may refer to its
+// captures, so it is destroyed only after them. At most one state remains for each kind.
+void remove_replaced_interceptors(rare_data& rare) noexcept {
+  unsigned later_kinds = 0;
+  unsigned state_kinds = 0;  // that are in effect in the current state, so far
+  for (interceptor** link = &rare.interceptors; *link != rare.base;) {
+    interceptor* const each = *link;
+    const unsigned kind = kind_of_interceptor(*each);
+    each->is_replaced = each->is_replaced || (later_kinds & kind) != 0;
+    state_kinds |= each->is_replaced ? 0 : kind;
+    const bool is_needed = state_kinds != 0;
+    if (each->begins_state) {
+      later_kinds |= std::exchange(state_kinds, 0);
+    }
+    if (is_needed) {
+      link = &each->outer;
+    } else {
+      *link = each->outer;
+      delete each;
+    }
+  }
+}
+
+// Makes the interceptors inside `previous` a state.
+void complete_state(rare_data& rare, const interceptor* previous) noexcept {
+  for (interceptor* each = rare.interceptors; each != previous; each = each->outer) {
+    each->begins_state = each->outer == previous;
+  }
+  remove_replaced_interceptors(rare);
 }
 
 }  // namespace
@@ -137,14 +179,16 @@ void install(cell* self, behavior_base next) {
     return;
   }
   rare_data& rare = rare_data_of(self);
-  const removed_interceptors removed(rare, rare.base);
+  const interceptor* const previous = rare.interceptors;
   try {
     enter(self, std::move(next), 0);
   } catch (...) {
     // The behavior may refer to an interceptor that is removed.
     destroy_behavior(self);
+    complete_state(rare, previous);
     throw;
   }
+  complete_state(rare, previous);
 }
 
 std::size_t leave_to(cell* self, interceptor* from) noexcept {
@@ -171,6 +215,7 @@ void enter_again(cell* self, interceptor* from, std::size_t started) {
     rare.base = rare.interceptors;
     rare.base_open = false;
   }
+  remove_replaced_interceptors(rare);  // a setup may have returned other interceptors this time
 }
 
 void run_hooks(cell* self, hook_moment moment, const std::exception_ptr& failure) {

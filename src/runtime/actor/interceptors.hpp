@@ -20,8 +20,8 @@ void move_in(cell* actor, behavior_base& first) noexcept;
 // The `pre_start` hooks of the first `started` interceptors have already run. If an interceptor
 // throws, those that were entered before it remain.
 void enter(cell* self, behavior_base next, std::size_t started);
-// Installs the next behavior that a handler has returned. Its interceptors replace those of the
-// previous behavior, inside those that the actor was spawned with.
+// Installs the next behavior that a handler has returned. Its interceptors go inside the existing
+// ones, and replace the interceptors of the same kind that handlers have returned earlier.
 void install(cell* self, behavior_base next);
 // Destroys the behavior and the interceptors inside `from`. Returns how many of these interceptors
 // do not run `pre_start` again in `enter_again`.
@@ -37,8 +37,9 @@ bool run_stop_hook(cell* self);
 
 [[nodiscard]] inline const supervision* strategy_of(const interceptor& interceptor) noexcept {
   const interceptor_operations* operations = interceptor_of(interceptor.behavior);
-  return operations->strategy == nullptr ? nullptr
-                                         : operations->strategy(interceptor.behavior.slot());
+  return operations->strategy == nullptr || interceptor.is_replaced
+             ? nullptr
+             : operations->strategy(interceptor.behavior.slot());
 }
 
 // The innermost interceptor with a strategy; null if there is none.

@@ -59,7 +59,7 @@ interceptor* outermost_setup(const cell* actor) noexcept {
   interceptor* found = nullptr;
   for (interceptor* each = actor->rare == nullptr ? nullptr : actor->rare->interceptors;
        each != nullptr; each = each->outer) {
-    found = interceptor_of(each->behavior)->repeatable ? each : found;
+    found = interceptor_of(each->behavior)->repeatable && !each->is_replaced ? each : found;
   }
   return found;
 }

@@ -194,6 +194,8 @@ struct interceptor {
   interceptor* outer;
   behavior_base behavior;
   bool started = false;                      // its hook `pre_start` has run
+  bool begins_state = false;                 // the outermost one that a handler has returned
+  bool is_replaced = false;                  // has no effect, but keeps its captures alive
   std::unique_ptr<restart_history> history;  // null until the first restart: most have none
 };
 
@@ -419,6 +421,9 @@ inline void give_number(cell* actor, std::uint64_t number) noexcept {
 /// Returns a cell with a generation that was never used before. The memory of a cell stays readable
 /// until the process ends.
 [[nodiscard]] cell* allocate_cell();
+/// Raises the generation of a new cell above the generations that earlier calls have assigned. Refs
+/// are ordered by generation first, so their order then does not depend on addresses.
+void assign_ascending_generation(cell* actor) noexcept;
 /// Frees a cell. The caller has advanced its generation before.
 void free_cell(cell* actor) noexcept;
 /// For a cell whose memory was returned to the operating system: the inbox of the worker on which

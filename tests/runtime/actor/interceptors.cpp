@@ -242,4 +242,84 @@ TEST_CASE(
   });
 }
 
+TEST_CASE("runtime/actor/interceptors: a setup keeps the strategy and hooks of an earlier state") {
+  under_seeds<Log>([](test_system& system, Log& log) {
+    const auto actor = system.spawn(chameleon(log));
+    actor.tell(
+        Become{hooked(log, "a", behaviors::supervise(chameleon(log, 1), one_for_one_strategy{}))});
+    actor.tell(Become{made(log, 2)});
+    actor.tell(Fail{});
+    CHECK(count_of(system, actor) == 1);
+    actor.tell(Quit{});
+    system.drain();
+    CHECK(told(log) == "a pre_start; setup 2; a pre_restart; a post_restart; a post_stop");
+  });
+}
+
+TEST_CASE("runtime/actor/interceptors: an earlier strategy counts the failures of later setups") {
+  under_seeds<Log>([](test_system& system, Log& log) {
+    const auto actor = system.spawn(chameleon(log));
+    actor.tell(
+        Become{behaviors::supervise(chameleon(log, 1), one_for_one_strategy{.max_restarts = 1})});
+    actor.tell(Become{failing_setup()});
+    CHECK(count_of(system, actor) == 1);
+    actor.tell(Become{failing_setup()});
+    CHECK(count_of(system, actor) == -1);
+  });
+}
+
+TEST_CASE("runtime/actor/interceptors: a strategy replaces only the earlier strategy") {
+  under_seeds<Log>([](test_system& system, Log& log) {
+    const auto actor = system.spawn(chameleon(log));
+    actor.tell(
+        Become{behaviors::supervise(hooked(log, "a", chameleon(log)), one_for_one_strategy{})});
+    actor.tell(Become{behaviors::supervise(chameleon(log), always(directive::escalate))});
+    actor.tell(Fail{});
+    system.drain();
+    CHECK(told(log) == "a pre_start; a post_stop");
+  });
+}
+
+TEST_CASE("runtime/actor/interceptors: the captures of a replaced setup outlive its hooks") {
+  under_seeds<Log>([](test_system& system, Log& log) {
+    const auto capture = std::make_shared<int>();
+    const auto actor = system.spawn(chameleon(log));
+    actor.tell(Become{behaviors::setup<Chameleon>(
+        [capture, &log](auto&) { return hooked(log, "a", chameleon(log, 1)); })});
+    actor.tell(Become{made(log, 2)});
+    actor.tell(Again{});
+    CHECK(count_of(system, actor) == 2);
+    CHECK(capture.use_count() == 2);
+    actor.tell(Become{hooked(log, "b", chameleon(log))});
+    system.drain();
+    CHECK(capture.use_count() == 1);
+  });
+}
+
+TEST_CASE("runtime/actor/interceptors: interceptors do not pile up in a state machine") {
+  Log log;
+  test_system system;
+  casty::testkit::seeded_random random(1);
+  const auto capture = std::make_shared<int>();
+  const auto wrap = [&](const behavior<Chameleon>& inner) {
+    switch (random.next() % 3) {
+      case 0:
+        return behaviors::setup<Chameleon>([capture, inner](auto&) { return inner; });
+      case 1:
+        return behaviors::with_lifecycle(inner, {.post_stop = [capture] {}});
+      default:
+        const auto restart = [capture](const std::exception_ptr&) { return directive::restart; };
+        return behaviors::supervise(inner, one_for_one_strategy{.decider = restart});
+    }
+  };
+  const auto actor = system.spawn(chameleon(log));
+
+  for (int state = 0; state < 1000; ++state) {
+    actor.tell(Become{wrap(wrap(chameleon(log, state)))});
+    REQUIRE(count_of(system, actor) == state);
+    // Three states, each with two interceptors and a copy of the inner one.
+    REQUIRE(capture.use_count() <= 1 + 3 * 3);
+  }
+}
+
 }  // namespace
