@@ -81,9 +81,22 @@ void schedule_resume(worker& worker, cell* actor, std::coroutine_handle<> handle
                                                              actor_handle{}, block, duration()));
 }
 
+// True while a stop or a restart destroys the suspended handler of the running actor. The handler
+// may hold further asks besides the one that it awaits.
+[[nodiscard]] bool is_dropping_handler() noexcept {
+  const cell* const actor = current_worker == nullptr ? nullptr : current_worker->running;
+  return actor != nullptr && (actor->flags & (stopping | restarting)) != 0 &&
+         actor->rare != nullptr && actor->rare->waiting.message != nullptr;
+}
+
+// An ask that is discarded on purpose is like a tell, so it loses its deadline.
 void abandon_ask(ask_state* block) noexcept {
   if (block->phase == ask_phase::awaited || block->phase == ask_phase::expired) {
     forget_awaited(block);
+  }
+  if (block->phase == ask_phase::awaited || is_dropping_handler()) {
+    orphan_ask(block);
+    return;
   }
   cancel_timeout(block);
   block->phase = ask_phase::abandoned;

@@ -89,13 +89,14 @@ struct future_timeout {
 // Changes the timeout of an actor's ask, on the worker that keeps the timeout: the actor has
 // migrated.
 struct changed_timeout {
-  changed_timeout(ask_state* ask, duration span) noexcept;
+  changed_timeout(ask_state* ask, duration span, bool is_deadline_kept = false) noexcept;
   changed_timeout(const changed_timeout&) = delete;
   changed_timeout& operator=(const changed_timeout&) = delete;
   ~changed_timeout();
 
   ask_state* block;
-  duration timeout;  // from now; zero: none
+  duration timeout;     // from now; zero: none
+  bool keeps_deadline;  // see `orphan_ask`
 };
 void change_timeout(worker& worker, const changed_timeout& change) noexcept;
 // Tells an actor that has migrated that its ask has timed out.
@@ -111,6 +112,9 @@ struct forwarded_timeout {
 void forget_awaited(const ask_state* block) noexcept;
 // Cancels the timeout of an actor's ask that has ended, or that has no time limit.
 void cancel_timeout(ask_state* block) noexcept;
+// Abandons an ask whose actor stops or restarts while it waits. The timer ends, but the receiver
+// still sees the deadline, so that it can skip the request when it is late.
+void orphan_ask(ask_state* block) noexcept;
 void deliver_reply(worker& worker, ask_state* block) noexcept;
 void expire_ask(worker& worker, ask_state* block) noexcept;
 // Ends an ask whose timeout has passed. Runs on the worker of the asking actor.

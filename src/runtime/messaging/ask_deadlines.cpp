@@ -7,12 +7,25 @@
 
 namespace casty::detail {
 
+namespace {
+
+// A future keeps its deadline if it was destroyed with the coroutine that awaited it. `phase` is
+// constant once the owner has released the future.
+std::int64_t due_of_future(const ask_state* ask) noexcept {
+  const bool is_abandoned = is_future_abandoned(ask);
+  const std::int64_t due = awaited_until(ask);
+  const bool is_released = is_abandoned && due == INT64_MAX;
+  return is_released && ask->phase == ask_phase::awaited ? load(ask->timer.due) : due;
+}
+
+}  // namespace
+
 bool ask_deadline::is_late() const noexcept {
   return timeout != UINT16_MAX && left.count() <= unpack_timeout(timeout).count() / 2;
 }
 
 ask_deadline deadline_of(const ask_state* ask, duration now) noexcept {
-  const std::int64_t due = ask->of_thread ? awaited_until(ask) : load(ask->timer.due);
+  const std::int64_t due = ask->of_thread ? due_of_future(ask) : load(ask->timer.due);
   if (due < 0 || due == INT64_MAX) {
     return {};
   }

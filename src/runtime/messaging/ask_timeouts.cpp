@@ -9,8 +9,20 @@
 
 namespace casty::detail {
 
-changed_timeout::changed_timeout(ask_state* ask, duration span) noexcept
-    : block(ask), timeout(span) {
+namespace {
+
+void end_timer_but_keep_deadline(worker& home, ask_state* block) noexcept {
+  timer_wheel::cancel(block->timer);
+  if (const std::int64_t due = load(block->timer.due); due < 0) {  // the span has not begun
+    store(block->timer.due, (home.system.now() + duration::nanoseconds(~due)).count());
+  }
+  note_end_of_ask(home, block);
+}
+
+}  // namespace
+
+changed_timeout::changed_timeout(ask_state* ask, duration span, bool is_deadline_kept) noexcept
+    : block(ask), timeout(span), keeps_deadline(is_deadline_kept) {
   add_holder(block);
 }
 
@@ -21,12 +33,31 @@ forwarded_timeout::forwarded_timeout(ask_state* ask) noexcept : block(ask) { add
 forwarded_timeout::~forwarded_timeout() { release_holder(block); }
 
 void change_timeout(worker& worker, const changed_timeout& change) noexcept {
+  if (change.keeps_deadline) {
+    end_timer_but_keep_deadline(worker, change.block);
+    return;
+  }
   timer_wheel::withdraw(change.block->timer);
   if (change.timeout.count() != 0) {
     store(change.block->timer.due, (worker.system.now() + change.timeout).count());
     worker.ask_timeouts.set(change.block->timer);
   } else {
     note_end_of_ask(worker, change.block);
+  }
+}
+
+void orphan_ask(ask_state* block) noexcept {
+  block->phase = ask_phase::abandoned;
+  if (!block->has_timeout) {
+    return;
+  }
+  block->has_timeout = false;
+  if (block->home == current_inbox) {
+    end_timer_but_keep_deadline(*current_worker, block);
+  } else {
+    send_to(*block->home,
+            make_system_message<changed_timeout>(system_message::change_timeout, actor_handle{},
+                                                 block, duration(), true));
   }
 }
 

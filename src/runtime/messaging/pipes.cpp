@@ -45,8 +45,7 @@ void abandon_piped(cell* actor) noexcept {
       ask_state* block = ask_of(mapper->holder);
       block->waiting = nullptr;
       if (block->phase == ask_phase::piped) {
-        cancel_timeout(block);
-        block->phase = ask_phase::abandoned;
+        orphan_ask(block);
       }
     }
     destroy_pipe(mapper);
