@@ -118,4 +118,40 @@ TEST_CASE("core/field_numbers: only fields that are numbers convert a literal") 
   CHECK(mixed.last == 0.5F);
 }
 
+struct Money {
+  template <class Number>
+  constexpr Money(Number units) : cents(static_cast<long>(units * 100)) {}
+  long cents;
+};
+struct Meters {
+  Meters(double length) : value(length) {}
+  double value;
+};
+struct Pay {
+  Money amount;
+  long fee;
+};
+struct Ship {
+  Money price;
+  unsigned count;
+  Meters length;
+};
+
+TEST_CASE("core/field_numbers: the constructor of a field receives the number itself") {
+  test_system system(1);
+  probe<casty::protocol<Pay, Ship>> received(system);
+
+  received.ref().tell<Pay>(250, 50);
+  received.ref().tell<Ship>(2.5, 3, 4);
+
+  const Pay pay = received.expect<Pay>();
+  CHECK(pay.amount.cents == 25'000);
+  CHECK(pay.fee == 50);
+  const Ship ship = received.expect<Ship>();
+  CHECK(ship.price.cents == 250);
+  CHECK(ship.count == 3);
+  CHECK(ship.length.value == 4);
+  CHECK_THROWS_AS(received.ref().tell<Ship>(2.5, -3, 4), casty::error);
+}
+
 }  // namespace

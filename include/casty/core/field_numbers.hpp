@@ -20,6 +20,9 @@
 #include <utility>
 
 #include "casty/core/deprecated.hpp"
+#include "casty/core/detail/dangling_views.hpp"
+#include "casty/core/detail/diagnostic.hpp"
+#include "casty/core/detail/field_probes.hpp"
 #include "casty/meta/initializers.hpp"
 #include "casty/meta/type_name.hpp"
 
@@ -28,16 +31,17 @@ namespace casty {
 // diagnostic
 /// Diagnostic for a message that cannot be built from these arguments, as in `Message{…}`.
 template <class Message, class... Arguments>
-struct arguments_do_not_fit_the_fields_of;
+struct arguments_do_not_fit_the_fields_of : detail::diagnostic {
+  static_assert(detail::is_free_of<arguments_do_not_fit_the_fields_of>,
+                "casty::actor_ref: the arguments do not initialize the fields of the message; pass "
+                "a value of each field's type, in order, and leave out the reply_to of an ask");
+};
 
 namespace detail {
 
 // Throws `casty::error` with `errc::bad_argument`.
 [[noreturn]] void throw_unfit_number(std::string_view message, std::string_view field,
                                      double number);
-
-template <class Argument>
-inline constexpr bool is_number = std::is_arithmetic_v<std::remove_cvref_t<Argument>>;
 
 template <class Argument>
 inline constexpr bool is_variable =
@@ -110,26 +114,6 @@ struct narrowed_number {
   Number value;
 };
 
-// Placeholder for a number, used while another field is checked.
-struct any_number {
-  template <class Field>
-    requires std::is_arithmetic_v<Field>
-  operator Field() const noexcept {
-    __builtin_unreachable();
-  }
-};
-
-template <class Argument>
-using without_number = std::conditional_t<is_number<Argument>, any_number, Argument>;
-
-template <class Message, class Value, unsigned Position, class Positions, class... Arguments>
-inline constexpr bool fits_at = false;
-template <class Message, class Value, unsigned Position, unsigned... Positions, class... Arguments>
-inline constexpr bool fits_at<Message, Value, Position,
-                              std::integer_sequence<unsigned, Positions...>, Arguments...> =
-    meta::initialized_by<
-        Message, std::conditional_t<Positions == Position, Value, without_number<Arguments>>...>;
-
 // Passes the argument for the field at `Position`; converts it only if it would narrow.
 template <class Message, unsigned Position, class... Arguments, class Argument>
 constexpr decltype(auto) pass_field(Argument&& argument) {
@@ -169,13 +153,15 @@ void build_with_numbers(void* storage, std::integer_sequence<unsigned, Positions
 template <class Message, class... Arguments>
 [[gnu::always_inline]] inline void build_message(void* storage, Arguments&&... arguments) noexcept(
     is_built_without_throw<Message, Arguments...>) {
-  if constexpr (!meta::initialized_by<Message, Arguments...> &&
-                meta::initialized_by<Message, without_number<Arguments>...>) {
+  if constexpr (fills_view_with_temporary<Message, Arguments...>) {
+    detail::warn<view_of_temporary<Message, Arguments...>>();
+  }
+  if constexpr (meta::initialized_by<Message, Arguments...>) {
+    ::new (storage) Message{std::forward<Arguments>(arguments)...};
+  } else if constexpr (fits_with_converted_numbers<Message, Arguments...>) {
     detail::build_with_numbers<Message>(
         storage, std::make_integer_sequence<unsigned, sizeof...(Arguments)>{},
         std::forward<Arguments>(arguments)...);
-  } else if constexpr (meta::initialized_by<Message, Arguments...>) {
-    ::new (storage) Message{std::forward<Arguments>(arguments)...};
   } else {
     arguments_do_not_fit_the_fields_of<Message, std::remove_cvref_t<Arguments>...>::see();
   }

@@ -113,10 +113,18 @@ class reply_to {
       }
     }
   }
+  /// Gives a warning, because the reply is a view, and would outlive the temporary `owner`.
+  template <detail::owning_temporary Owner>
+    requires(detail::is_view_type<Reply> && std::is_convertible_v<Owner, Reply>)
+  void tell(Owner&& owner) const {
+    detail::warn<detail::view_of_temporary<Reply, Owner>>();
+    tell(static_cast<Reply>(std::forward<Owner>(owner)));
+  }
 
   /// True if the caller has waited for half of its timeout, or has timed out. An overloaded actor
   /// can leave such a request out. Always false for a future that nobody awaits, for a discarded
   /// ask, and if the reply goes to an actor. Another node reports it within about 0.3 s.
+  /// If the asking actor stops or restarts while it waits, its ask keeps the deadline.
   [[nodiscard]] bool is_late() const noexcept {
     return table_ == of_ask && detail::is_late(block());
   }

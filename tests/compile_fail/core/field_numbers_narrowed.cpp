@@ -1,5 +1,5 @@
 // expect: narrow_number_for_field*Deposit*long*the number may not fit the field
-// lines: g++ 17 clang 25
+// lines: g++ 17 clang 26
 // flags: -Werror=deprecated-declarations
 #include "casty/actor.hpp"
 

@@ -1,4 +1,5 @@
-// expect: arguments_do_not_fit_the_fields_of<Close, const char*>
+// expect: casty::actor_ref: the arguments do not initialize the fields
+// expect-note: arguments_do_not_fit_the_fields_of<Close, const char*>
 #include "casty/actor.hpp"
 
 struct Close {
