@@ -6,6 +6,7 @@
 #include <string>
 
 #include "casty/persistence/journal.hpp"
+#include "casty/runtime/detail/exception_text.hpp"
 #include "core/error_detail.hpp"
 
 namespace casty::detail {
@@ -15,9 +16,10 @@ namespace casty::detail {
   try {
     throw;
   } catch (const error& failed) {
-    return {failed.code(), std::string(detail_of(failed))};
-  } catch (const std::exception& failed) {
-    return {errc::unavailable, failed.what()};
+    const auto prefix_size = static_cast<std::size_t>(detail_of(failed).data() - failed.what());
+    return {failed.code(), text_of_current_exception().substr(prefix_size)};
+  } catch (const std::exception&) {
+    return {errc::unavailable, text_of_current_exception()};
   } catch (...) {
     return {errc::unavailable, "an unknown exception"};
   }

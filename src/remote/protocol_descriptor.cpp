@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "casty/runtime/detail/exception_text.hpp"
 #include "remote/opcodes.hpp"
 #include "runtime/messaging/dead_letters.hpp"
 
@@ -81,8 +82,8 @@ void refuse_reply(ref_resolver& refs, reply_route& route, std::string_view type)
   };
   try {
     throw;
-  } catch (const std::exception& failed) {
-    log(failed.what());
+  } catch (const std::exception&) {
+    log(casty::detail::text_of_current_exception());
   } catch (...) {
     log("unknown exception");
   }

@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <exception>
 
+#include "casty/runtime/detail/exception_text.hpp"
 #include "casty/testkit/unexpected.hpp"
 #include "runtime/services/log_thread.hpp"
 #include "simulation/plan.hpp"
@@ -87,8 +88,8 @@ void run_state::evaluate_checks() {
 void run_state::fail_by(const std::string& thrower) {
   try {
     throw;
-  } catch (const std::exception& thrown) {
-    clockwork.fail(thrower + ": " + thrown.what());
+  } catch (const std::exception&) {
+    clockwork.fail(thrower + ": " + casty::detail::text_of_current_exception());
   } catch (...) {
     clockwork.fail(thrower + ": an exception that is not a std::exception",
                    std::current_exception());

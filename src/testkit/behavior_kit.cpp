@@ -3,6 +3,7 @@
 #include <exception>
 
 #include "casty/runtime/context.hpp"
+#include "casty/runtime/detail/exception_text.hpp"
 #include "casty/testkit/unexpected.hpp"
 #include "runtime/services/effect_sink.hpp"
 #include "runtime/system/engine.hpp"
@@ -19,8 +20,8 @@ any_ref known(const actor_handle& actor) { return any_ref(actor, casty::detail::
 std::string text_of(const std::exception_ptr& failure) {
   try {
     std::rethrow_exception(failure);
-  } catch (const std::exception& thrown) {
-    return thrown.what();
+  } catch (const std::exception&) {
+    return casty::detail::text_of_current_exception();
   } catch (...) {
     return "not a std::exception";
   }

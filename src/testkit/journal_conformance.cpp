@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "casty/runtime/detail/exception_text.hpp"
 #include "testkit/blocking_journal.hpp"
 
 namespace casty::testkit {
@@ -387,8 +388,8 @@ std::vector<conformance_case> check_journal(const std::function<journal()>& open
     std::string problem;
     try {
       wanted(journal);
-    } catch (const std::exception& failed) {
-      problem = failed.what();
+    } catch (const std::exception&) {
+      problem = casty::detail::text_of_current_exception();
     }
     cases.push_back({name, std::move(problem)});
   };

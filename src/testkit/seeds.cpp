@@ -7,6 +7,7 @@
 #include <string>
 
 #include "casty/core/error.hpp"
+#include "casty/runtime/detail/exception_text.hpp"
 #include "casty/testkit/unexpected.hpp"
 
 namespace casty::testkit::detail {
@@ -49,8 +50,9 @@ void rethrow_with_seed(std::uint64_t seed) {
     throw;
   } catch (const unexpected&) {
     throw;  // contains the seed already
-  } catch (const std::exception& failure) {
-    std::throw_with_nested(unexpected(std::string("thrown: ") + failure.what(), seed, {}));
+  } catch (const std::exception&) {
+    std::throw_with_nested(
+        unexpected("thrown: " + casty::detail::text_of_current_exception(), seed, {}));
   }
 }
 

@@ -138,4 +138,32 @@ TEST_CASE("runtime/log: a hook that throws does not affect actors") {
   CHECK(system.counts().handled == 2);
 }
 
+[[noreturn]] void throw_with_causes(int causes) {
+  if (causes == 0) {
+    throw 1;
+  }
+  try {
+    throw_with_causes(causes - 1);
+  } catch (...) {
+    std::throw_with_nested(std::runtime_error("step " + std::to_string(causes)));
+  }
+}
+
+TEST_CASE("runtime/log: the line of a failure contains the nested causes") {
+  const auto line_of = [](void (*fail)()) {
+    Lines lines;
+    casty::testkit::test_system system(1, into(lines, casty::log_level::error));
+    system.spawn(behaviors::setup<Speaker>([fail](auto&) {
+      fail();
+      return speaker();
+    }));
+    system.drain();
+    return lines.at(0);
+  };
+
+  CHECK(line_of([] { throw_with_causes(2); }).ends_with("what=step 2: step 1: int"));
+  CHECK(line_of([] { throw_with_causes(20); }).ends_with("step 4: ..."));
+  CHECK(line_of([] { std::throw_with_nested(std::runtime_error("a")); }).ends_with("what=a"));
+}
+
 }  // namespace

@@ -63,7 +63,7 @@ struct logged {
 };
 /// A handler, a setup or a hook has thrown, or a child has escalated its failure.
 struct failed {
-  std::string text;  ///< `what()` of the exception
+  std::string text;  ///< `what()` of the exception, and of its nested causes
   friend bool operator==(const failed&, const failed&) = default;
 };
 /// The actor restarts. The effects of its setup and its hooks follow.

@@ -3,6 +3,7 @@
 #include <exception>
 #include <utility>
 
+#include "casty/runtime/detail/exception_text.hpp"
 #include "ddata/client/client_claims.hpp"
 #include "ddata/client/grant_owner.hpp"
 
@@ -105,8 +106,9 @@ void client_claims::lose_grants(const std::function<bool(const structure&)>& is_
       if (const std::shared_ptr<grant_owner> alive = claims.owner.lock()) {
         alive->lose();
       }
-    } catch (const std::exception& failed) {
-      log_.error("the callback of on_lost threw", {{"reason", failed.what()}});
+    } catch (const std::exception&) {
+      log_.error("the callback of on_lost threw",
+                 {{"reason", casty::detail::text_of_current_exception()}});
     } catch (...) {
       log_.error("the callback of on_lost threw");
     }

@@ -7,6 +7,7 @@
 
 #include "casty/persistence/detail/entity_kind.hpp"
 #include "casty/persistence/detail/lost_fields_log.hpp"
+#include "casty/runtime/detail/exception_text.hpp"
 #include "persistence/entities/snapshot_cache.hpp"
 #include "persistence/messages/message_format.hpp"
 #include "persistence/storage_host.hpp"
@@ -40,9 +41,9 @@ struct unreadable_snapshot {
     try {
       throw;
     } catch (const error& failed) {
-      return {.sequence = sequence, .code = failed.code(), .reason = failed.what()};
-    } catch (const std::exception& failed) {
-      return {.sequence = sequence, .reason = failed.what()};
+      return {.sequence = sequence, .code = failed.code(), .reason = text_of_current_exception()};
+    } catch (const std::exception&) {
+      return {.sequence = sequence, .reason = text_of_current_exception()};
     } catch (...) {
       return {.sequence = sequence, .reason = "an exception that is not a std::exception"};
     }

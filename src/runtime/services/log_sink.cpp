@@ -82,6 +82,28 @@ std::string name_of_current_exception() {
   return plain ? plain.get() : type->name();
 }
 
+// The text of an exception without its causes.
+std::string own_text_of(const std::exception_ptr& failure) {
+  try {
+    std::rethrow_exception(failure);
+  } catch (const std::exception& known) {
+    return known.what();
+  } catch (...) {
+    return name_of_current_exception();
+  }
+}
+
+// Null if there is none.
+std::exception_ptr nested_cause_of(const std::exception_ptr& failure) noexcept {
+  try {
+    std::rethrow_exception(failure);
+  } catch (const std::nested_exception& nested) {
+    return nested.nested_ptr();
+  } catch (...) {
+    return nullptr;
+  }
+}
+
 }  // namespace
 
 std::string text_of(logger::fields fields) {
@@ -98,13 +120,14 @@ std::string text_of(logger::fields fields) {
 }
 
 std::string text_of_exception(const std::exception_ptr& failure) {
-  try {
-    std::rethrow_exception(failure);
-  } catch (const std::exception& known) {
-    return known.what();
-  } catch (...) {
-    return name_of_current_exception();
+  constexpr unsigned causes_max = 16;  // a retry loop can nest without a limit
+  std::string text = own_text_of(failure);
+  std::exception_ptr cause = nested_cause_of(failure);
+  for (unsigned count = 0; cause != nullptr && count < causes_max; ++count) {
+    text += ": " + own_text_of(cause);
+    cause = nested_cause_of(cause);
   }
+  return cause == nullptr ? text : text + ": ...";
 }
 
 log_sink::log_sink(std::string_view system, log_level least, log_hook hook)
@@ -154,11 +177,16 @@ void log_sink::write_exception(std::string_view text, const std::exception_ptr& 
   }
   try {
     std::rethrow_exception(failure);
-  } catch (const std::exception& known) {
+  } catch (const std::exception&) {
     write(log_level::error, text,
-          {{"exception", name_of_current_exception()}, {"what", known.what()}}, path);
+          {{"exception", name_of_current_exception()}, {"what", text_of_exception(failure)}}, path);
   } catch (...) {
-    write(log_level::error, text, {{"exception", name_of_current_exception()}}, path);
+    const std::string type = name_of_current_exception();
+    if (const std::string what = text_of_exception(failure); what != type) {
+      write(log_level::error, text, {{"exception", type}, {"what", what}}, path);
+    } else {
+      write(log_level::error, text, {{"exception", type}}, path);
+    }
   }
 }
 

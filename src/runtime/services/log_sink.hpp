@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "casty/runtime/detail/exception_text.hpp"
 #include "casty/runtime/log.hpp"
 
 namespace spdlog {
@@ -17,9 +18,6 @@ namespace casty::detail {
 
 /// Formats fields as log lines show them: "key=value key=value".
 [[nodiscard]] std::string text_of(logger::fields fields);
-
-/// The result of `what`, or the type of another exception.
-[[nodiscard]] std::string text_of_exception(const std::exception_ptr& failure);
 
 /// @thread  Any.
 struct log_sink {

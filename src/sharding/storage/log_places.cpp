@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "casty/runtime/context.hpp"
+#include "casty/runtime/detail/exception_text.hpp"
 #include "persistence/log/entity_log.hpp"
 #include "persistence/log/timed_calls.hpp"
 #include "persistence/streams/stream_record.hpp"
@@ -89,8 +90,8 @@ void limited_place::append(const entity_log& log, std::vector<stored_value>& eve
                          done = std::move(done)]() mutable {
       try {
         send({named, id, previous, {epoch}}, held, reply_to<journal_status>(done));
-      } catch (const std::exception& thrown) {
-        done.tell({errc::unavailable, thrown.what()});
+      } catch (const std::exception&) {
+        done.tell({errc::unavailable, detail::text_of_current_exception()});
       }
     });
   }

@@ -9,6 +9,7 @@
 
 #include "casty/persistence/journal.hpp"
 #include "casty/runtime/ask.hpp"
+#include "casty/runtime/detail/exception_text.hpp"
 #include "casty/runtime/log.hpp"
 
 namespace casty::detail {
@@ -61,8 +62,8 @@ template <class Reply, class Begin>
   const reply_to<Reply> done = reply_access::make<Reply>(block);
   try {
     begin(done);
-  } catch (const std::exception& thrown) {
-    done.tell(detail::refusal<Reply>({errc::unavailable, thrown.what()}));
+  } catch (const std::exception&) {
+    done.tell(detail::refusal<Reply>({errc::unavailable, detail::text_of_current_exception()}));
   }
   return std::move(pending_reply).within(journal_timeout);
 }
