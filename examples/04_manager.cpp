@@ -35,7 +35,10 @@ behavior<Worker> worker(std::string name) {
 }
 
 // part: a parent
-using Workers = std::map<std::string, casty::actor_ref<Worker>>;
+struct Workers {
+  std::map<std::string, casty::actor_ref<Worker>> by_name;
+  std::map<casty::any_ref, std::string> names;
+};
 
 behavior<Manager> manager() {
   return behaviors::with_state<Manager>(  // the handlers share one state
@@ -43,21 +46,23 @@ behavior<Manager> manager() {
       [](auto& ctx, Workers& workers, const Hire& m) {
         auto ref = ctx.spawn(worker(m.name), m.name);
         ctx.watch(ref);  // requires casty::terminated in the protocol
-        workers.emplace(m.name, ref);
+        workers.by_name.emplace(m.name, ref);
+        workers.names.emplace(ref, m.name);
         return behaviors::same;
       },
       [](const Workers& workers, const Assign& m) {
-        if (auto found = workers.find(m.worker); found != workers.end())
+        if (auto found = workers.by_name.find(m.worker); found != workers.by_name.end())
           found->second.tell<Task>(m.task);
         return behaviors::same;
       },
       [](const Workers& workers, const Dismiss& m) {
-        workers.at(m.worker).tell(Quit{});
+        workers.by_name.at(m.worker).tell(Quit{});
         return behaviors::same;
       },
       [](auto& ctx, Workers& workers, casty::terminated const& m) {
         ctx.log().info("worker stopped", {{"path", m.ref.path()}});
-        std::erase_if(workers, [&](auto const& entry) { return m.ref == entry.second; });
+        workers.by_name.erase(workers.names.at(m.ref));
+        workers.names.erase(m.ref);
         return behaviors::same;
       });
 }

@@ -1,9 +1,14 @@
 #include "casty/core/address.hpp"
 
+#include <algorithm>
+#include <concepts>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <unordered_set>
 #include <utility>
+#include <vector>
 
 #include <doctest/doctest.h>
 
@@ -65,6 +70,87 @@ TEST_CASE("core/address: untyped refs are equal for the same incarnation") {
   const auto namesake = system.spawn(stopping(), "same");
   CHECK_FALSE(known == namesake);
   CHECK(known == first);
+}
+
+struct Other {};
+struct Both : casty::protocol<Other, Stop> {};
+
+static_assert(std::totally_ordered<casty::actor_ref<Stop>>);
+static_assert(std::totally_ordered_with<casty::any_ref, casty::actor_ref<Stop>>);
+
+TEST_CASE("core/address: hash and order agree with equality, also after the actor has stopped") {
+  casty::testkit::test_system system;
+  const auto whole = system.spawn(behaviors::receive<Both>(behaviors::ignore<Other, Stop>), "a");
+  const casty::actor_ref<Stop> narrowed = whole;
+  std::set<casty::actor_ref<Stop>, std::less<>> ordered{narrowed};
+  std::unordered_set<casty::any_ref> hashed{whole, narrowed};
+
+  system.stop(whole);
+  system.run();
+  const auto successor = system.spawn(stopping(), "a");
+
+  CHECK(std::is_eq(whole <=> narrowed));
+  CHECK(std::hash<casty::actor_ref<Stop>>()(narrowed) == std::hash<casty::any_ref>()(whole));
+  CHECK(ordered.insert(successor).second);
+  CHECK(ordered.contains(casty::any_ref(whole)));
+  CHECK_FALSE(hashed.contains(successor));
+  CHECK(hashed.erase(narrowed) == 1);
+  CHECK(hashed.empty());
+}
+
+TEST_CASE("core/address: the order of refs in a seeded system does not depend on earlier runs") {
+  for (unsigned seed = 1; seed <= 5; ++seed) {
+    std::vector<casty::any_ref> spawned;
+    casty::testkit::test_system system(seed);
+
+    for (unsigned each = 0; each < 50; ++each) {
+      const auto parent = system.spawn(behaviors::setup<Stop>([&](auto& ctx) {
+        spawned.push_back(ctx.self());
+        spawned.push_back(ctx.spawn(stopping()));
+        return stopping();
+      }));
+      if (each % (seed + 1) == 0) {
+        parent.tell(Stop{});
+      }
+      system.run();
+    }
+
+    CHECK(std::ranges::is_sorted(spawned));
+  }
+}
+
+struct Observer : casty::protocol<casty::terminated, Other> {};
+
+TEST_CASE("core/address: an untyped ref can be watched and unwatched") {
+  std::multiset<std::string> received;
+  casty::testkit::test_system system;
+
+  system.spawn(behaviors::setup<Observer>([&](casty::actor_context<Observer>& ctx) {
+    ctx.watch_with(casty::any_ref(ctx.spawn(stopping())), Other{});
+    ctx.spawn(stopping(), "watched");
+    const casty::any_ref unwatched = ctx.spawn(stopping());
+    for (const casty::any_ref child : ctx.children()) {
+      ctx.watch(child);
+      ctx.stop(child);
+    }
+    ctx.unwatch(unwatched);
+    const casty::any_ref nobody(casty::detail::actor_handle{});  // as in some dead letters
+    ctx.watch(nobody);
+    ctx.unwatch(nobody);
+    ctx.watch_with(nobody, Other{});
+    return behaviors::receive<Observer>(
+        [&](const casty::terminated& m) {
+          received.emplace(m.ref.path().name());
+          return behaviors::same;
+        },
+        [&](Other) {
+          received.emplace("other");
+          return behaviors::same;
+        });
+  }));
+  system.run();
+
+  CHECK(received == std::multiset<std::string>{"other", "other", "watched"});
 }
 
 }  // namespace

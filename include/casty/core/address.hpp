@@ -3,6 +3,9 @@
 /// protocol.
 #pragma once
 
+#include <compare>
+#include <cstddef>
+#include <cstdint>
 #include <string_view>
 
 #include "casty/core/detail/envelope.hpp"
@@ -55,8 +58,8 @@ class actor_path {
   detail::path_text* text_;
 };
 
-/// A reference to one incarnation of an actor, whatever its protocol. It can be compared, printed
-/// and watched, but it cannot send messages.
+/// A reference to one incarnation of an actor, whatever its protocol. It can be compared, hashed,
+/// printed and watched, but it cannot send messages.
 ///
 /// A ref received in an event or in `terminated` keeps the path, also after the actor has stopped.
 class any_ref {
@@ -95,4 +98,64 @@ class any_ref {
   detail::path_text* known_;
 };
 
+namespace detail {
+
+template <class Type>
+inline constexpr bool is_ref_to_actor = false;
+template <>
+inline constexpr bool is_ref_to_actor<any_ref> = true;
+
+// The part of a ref that `==` compares. Hash and order never read the actor's cell, so they do not
+// change when the actor stops.
+struct ref_identity {
+  explicit ref_identity(const actor_handle& to) noexcept
+      : generation(to.generation), address(reinterpret_cast<std::uintptr_t>(to.actor)) {}
+  ref_identity(const any_ref& ref) noexcept : ref_identity(actor_handle(ref)) {}
+  template <class Ref>
+    requires is_ref_to_actor<Ref>
+  ref_identity(const Ref& ref) noexcept : ref_identity(ref.to_) {}
+
+  // The generation comes first, because a seeded system assigns generations in ascending order.
+  [[nodiscard]] std::strong_ordering compare(const ref_identity& other) const noexcept {
+    return generation != other.generation ? generation <=> other.generation
+                                          : address <=> other.address;
+  }
+  [[nodiscard]] std::size_t hash() const noexcept {
+    const std::uint64_t bits = (address ^ (std::uint64_t{generation} << 32)) * 0x9E3779B97F4A7C15U;
+    return bits ^ (bits >> 32);
+  }
+
+  std::uint32_t generation;
+  std::uintptr_t address;
+};
+
+}  // namespace detail
+
+/// Orders `actor_ref` and `any_ref` in any combination, consistently with `==`. The order is
+/// arbitrary, but does not change when an actor stops. In the test kit and in a simulation, the
+/// same seed gives the same order.
+// It is a template, and converts its arguments, so that a program's own operator is a better match.
+template <class = void>
+[[nodiscard]] std::strong_ordering operator<=>(detail::ref_identity left,
+                                               detail::ref_identity right) noexcept {
+  return left.compare(right);
+}
+
 }  // namespace casty
+
+namespace std {
+
+/// Hashes `actor_ref` and `any_ref`. Equal refs have equal hashes, whatever their types. Like the
+/// hash of a pointer, the value differs between runs, even with the same seed.
+// It selects the refs by a constraint, so that a program's own specialization is more specialized.
+template <class Ref>
+  requires casty::detail::is_ref_to_actor<Ref>
+struct hash<Ref> {
+  using is_transparent = void;
+
+  [[nodiscard]] size_t operator()(casty::detail::ref_identity ref) const noexcept {
+    return ref.hash();
+  }
+};
+
+}  // namespace std

@@ -48,7 +48,7 @@ struct narrowing<meta::type_list<Parts...>, Whole> {
 /// two pointers. It does not keep the actor alive, and can be used at any time.
 ///
 /// A message that is sent after the actor has stopped becomes a dead letter, even if another actor
-/// has the same name by then.
+/// has the same name by then. Refs have `==`, `<=>` and `std::hash`, so they can be keys.
 ///
 /// @tparam Protocol  The messages that the actor accepts, or a part of them: refs narrow
 ///                   implicitly.
@@ -143,6 +143,7 @@ class actor_ref {
   template <class>
   friend class actor_ref;
   friend detail::ref_access;
+  friend detail::ref_identity;
 
   explicit actor_ref(detail::actor_handle to) noexcept : to_(to) {}
 
@@ -184,6 +185,9 @@ class actor_ref {
 };
 
 namespace detail {
+
+template <class Protocol>
+inline constexpr bool is_ref_to_actor<actor_ref<Protocol>> = true;
 
 // Gives the runtime access to the internals of a ref.
 struct ref_access {

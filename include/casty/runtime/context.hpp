@@ -9,6 +9,7 @@
 #include "casty/core/behavior.hpp"
 #include "casty/core/terminated.hpp"
 #include "casty/runtime/ask.hpp"
+#include "casty/runtime/detail/mapped_pipe.hpp"
 #include "casty/runtime/log.hpp"
 #include "casty/runtime/options.hpp"
 #include "casty/runtime/timers.hpp"
@@ -16,15 +17,6 @@
 namespace casty {
 
 class actor_system;
-
-// diagnostic
-/// Diagnostic for a `pipe_to_self` whose mapper cannot be called with the result.
-template <class Reply>
-struct mapper_must_take_a_result_of;
-// diagnostic
-/// Diagnostic for a `pipe_to_self` whose mapper returns a type that the actor does not accept.
-template <class Protocol, class Given>
-struct mapper_must_give_a_message_of;
 
 namespace detail {
 
@@ -77,50 +69,6 @@ void watch(cell* watcher, const actor_handle& watched, envelope* end, any_ref* e
 void unwatch(cell* watcher, const actor_handle& watched);
 void stash(cell* actor, envelope* message);
 void unstash_all(cell* actor) noexcept;
-
-template <class Protocol, class Reply, class Mapper>
-struct mapped_pipe : pipe {
-  explicit mapped_pipe(Mapper map) : pipe{&make_message, &destroy_pipe}, mapper(std::move(map)) {}
-
-  static envelope* make_message(pipe* self, const actor_handle& to, ask_state* block,
-                                const ask_failure& failure) {
-    using message = std::remove_cvref_t<std::invoke_result_t<Mapper&, result<Reply>>>;
-    constexpr auto tag = static_cast<std::uint16_t>(meta::index_of<messages_of<Protocol>, message>);
-    auto& mapper = static_cast<mapped_pipe*>(self)->mapper;
-    return detail::seal_with<message>(to, tag, [&](void* storage) {
-      ::new (storage) message(mapper(detail::take_reply_value<Reply>(block, failure)));
-    });
-  }
-  static void destroy_pipe(pipe* self) noexcept {
-    auto* mapped = static_cast<mapped_pipe*>(self);
-    mapped->~mapped_pipe();
-    detail::free_block(mapped, sizeof(mapped_pipe));
-  }
-  static pipe* create(Mapper mapper) {
-    block_guard guard(allocate_block(sizeof(mapped_pipe)), sizeof(mapped_pipe));
-    auto* made = ::new (guard.block) mapped_pipe(std::move(mapper));
-    guard.block = nullptr;
-    return made;
-  }
-
-  Mapper mapper;
-};
-
-template <class Protocol, class Reply, class Mapper>
-[[nodiscard]] pipe* make_pipe(Mapper mapper) {
-  if constexpr (!std::is_invocable_v<Mapper&, result<Reply>>) {
-    mapper_must_take_a_result_of<Reply>::see();
-    return nullptr;
-  } else {
-    using made = std::remove_cvref_t<std::invoke_result_t<Mapper&, result<Reply>>>;
-    if constexpr (accepts<Protocol, made>) {
-      return mapped_pipe<Protocol, Reply, Mapper>::create(std::move(mapper));
-    } else {
-      mapper_must_give_a_message_of<Protocol, made>::see();
-      return nullptr;
-    }
-  }
-}
 
 }  // namespace detail
 
@@ -175,7 +123,8 @@ class actor_context {
   /// @param name  Unique among the running children: 1 to 127 letters, digits and
   ///              `-_.~:@+=,!*()'&;$`, not beginning with `$`. Empty for no name.
   /// @throws      `casty::error` with name_taken or bad_name. With bad_behavior if `child` is
-  ///              `same`, `unhandled` or `restart`.
+  ///              `same`, `unhandled` or `restart`. With unavailable if the thread of a blocking
+  ///              child cannot be started.
   template <class Child>
   actor_ref<Child> spawn(behavior<Child> child, std::string_view name = {},
                          const spawn_options& options = {}) {
@@ -199,13 +148,18 @@ class actor_context {
   template <class Other>
     requires accepts<Protocol, terminated>
   void watch(const actor_ref<Other>& actor) {
-    detail::envelope* end = seal(terminated{any_ref(actor)});
-    detail::watch(actor_, detail::ref_access::get(actor), end,
+    watch(any_ref(actor));
+  }
+  void watch(const any_ref& actor)
+    requires accepts<Protocol, terminated>
+  {
+    detail::envelope* end = seal(terminated{actor});
+    detail::watch(actor_, detail::actor_handle(actor), end,
                   &detail::payload_of<terminated>(end).ref);
   }
-  template <class Other, class ProtocolLacksTerminatedUseWatchWith = Protocol>
+  template <class Ref, class ProtocolLacksTerminatedUseWatchWith = Protocol>
     requires(!accepts<ProtocolLacksTerminatedUseWatchWith, terminated>)
-  void watch(const actor_ref<Other>& actor) = delete;
+  void watch(const Ref& actor) = delete;
 
   /// Like `watch`, but sends `message` instead of `casty::terminated`.
   template <class Other, class Message>
@@ -213,15 +167,21 @@ class actor_context {
   void watch_with(const actor_ref<Other>& actor, Message message) {
     detail::watch(actor_, detail::ref_access::get(actor), seal(std::move(message)), nullptr);
   }
-  template <class Other, class NotInProtocol>
+  template <class Message>
+    requires accepts<Protocol, Message>
+  void watch_with(const any_ref& actor, Message message) {
+    detail::watch(actor_, detail::actor_handle(actor), seal(std::move(message)), nullptr);
+  }
+  template <class Ref, class NotInProtocol>
     requires(!accepts<Protocol, NotInProtocol>)
-  void watch_with(const actor_ref<Other>& actor, NotInProtocol) = delete;
+  void watch_with(const Ref& actor, NotInProtocol) = delete;
 
   /// Cancels a watch. Its message no longer arrives, even if it has already been sent.
   template <class Other>
   void unwatch(const actor_ref<Other>& actor) {
     detail::unwatch(actor_, detail::ref_access::get(actor));
   }
+  void unwatch(const any_ref& actor) { detail::unwatch(actor_, detail::actor_handle(actor)); }
 
   /// Sends a request to `ref`, and returns the pending reply. The request is a `Message`,
   /// constructed from `fields` and from a `reply_to`, which is inserted at its position.

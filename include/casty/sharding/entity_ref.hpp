@@ -4,6 +4,7 @@
 /// Includes cereal.
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <memory>
 #include <new>
@@ -35,6 +36,20 @@ namespace detail {
 struct entity_access;
 template <class Receiver>
 struct outbox_route;
+
+template <class Type>
+inline constexpr bool is_ref_to_entity = false;
+template <class Protocol>
+inline constexpr bool is_ref_to_entity<entity_ref<Protocol>> = true;
+
+struct entity_ref_order {
+  template <class Ref>
+  [[nodiscard]] static std::strong_ordering compare(const Ref& left, const Ref& right) noexcept {
+    const std::strong_ordering of_ids = left.id_ <=> right.id_;
+    return std::is_neq(of_ids) ? of_ids
+                               : ref_identity(left.shard_).compare(ref_identity(right.shard_));
+  }
+};
 
 /// @throws  `casty::error` with too_large.
 void check_entity_id(std::string_view id);
@@ -185,6 +200,7 @@ class entity_ref {
   friend class sharded_ref<Protocol>;
   friend class clustered_actor_system;
   friend detail::entity_access;
+  friend detail::entity_ref_order;
   friend detail::outbox_route<entity_ref>;
 
   entity_ref(const detail::actor_handle& shard, std::string id) noexcept
@@ -205,6 +221,14 @@ class entity_ref {
   detail::actor_handle shard_;
   std::string id_;
 };
+
+/// Orders entity refs by their ids first, consistently with `==`.
+// It selects the refs by a constraint, so that a program's own operator is more specialized.
+template <class Ref>
+  requires detail::is_ref_to_entity<Ref>
+[[nodiscard]] std::strong_ordering operator<=>(const Ref& left, const Ref& right) noexcept {
+  return detail::entity_ref_order::compare(left, right);
+}
 
 /// All entities of a type. `accounts["alice"]` refers to one of them.
 ///
@@ -311,3 +335,16 @@ void passivate(actor_context<Protocol>& ctx) {
 }
 
 }  // namespace casty
+
+namespace std {
+
+/// Hashes an `entity_ref` by its id. A program's own specialization takes precedence.
+template <class Ref>
+  requires casty::detail::is_ref_to_entity<Ref>
+struct hash<Ref> {
+  [[nodiscard]] size_t operator()(const Ref& ref) const noexcept {
+    return hash<string_view>()(ref.id());
+  }
+};
+
+}  // namespace std

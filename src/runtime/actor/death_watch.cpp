@@ -38,6 +38,12 @@ namespace {
   return found != actor->rare->watched->end() && found->second.end == end;
 }
 
+// The target of a dead letter can be null. It counts as an actor that has stopped, because no
+// running actor has the generation 0.
+[[nodiscard]] actor_handle watchable(cell* watcher, const actor_handle& target) noexcept {
+  return target.actor != nullptr ? target : actor_handle{watcher, 0, 0};
+}
+
 }  // namespace
 
 watch_record::~watch_record() {
@@ -46,7 +52,8 @@ watch_record::~watch_record() {
   }
 }
 
-void watch(cell* watcher, const actor_handle& watched, envelope* end, any_ref* ended) {
+void watch(cell* watcher, const actor_handle& target, envelope* end, any_ref* ended) {
+  const actor_handle watched = watchable(watcher, target);
   end->kind = envelope_kind::watched_end;
   // In a mailbox, a message does not need the address of its receiver. So these fields contain the
   // address of the watched actor.
@@ -70,7 +77,8 @@ void watch(cell* watcher, const actor_handle& watched, envelope* end, any_ref* e
   }
 }
 
-void unwatch(cell* watcher, const actor_handle& watched) {
+void unwatch(cell* watcher, const actor_handle& target) {
+  const actor_handle watched = watchable(watcher, target);
   if (watcher->rare == nullptr || watcher->rare->watched == nullptr) {
     return;
   }

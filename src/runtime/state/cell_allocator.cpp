@@ -222,6 +222,22 @@ cell* allocate_cell() {
   return made;
 }
 
+// The counter belongs to the process, because a simulation has several systems. It ends at half of
+// the range, so that it never uses up the generations of a cell.
+void assign_ascending_generation(cell* actor) noexcept {
+  constexpr std::uint32_t ascending_max = UINT32_MAX / 2;
+  static constinit std::atomic<std::uint32_t> last_assigned{0};
+  std::uint32_t last = last_assigned.load(std::memory_order_relaxed);
+  std::uint32_t next = 0;
+  do {
+    next = std::max(last + 1, load(actor->generation));
+    if (next > ascending_max) {
+      return;
+    }
+  } while (!last_assigned.compare_exchange_weak(last, next, std::memory_order_relaxed));
+  store(actor->generation, next);
+}
+
 void free_cell(cell* actor) noexcept {
   poison(actor->slot, slot_bytes);
   // A cell whose generations are used up is never used again.

@@ -1,4 +1,5 @@
-// expect: mapper_must_give_a_message_of<Account, Audit>
+// expect: casty::pipe_to_self: the mapper returns a type that the actor does not accept
+// expect-note: mapper_must_give_a_message_of<Account, Audit>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

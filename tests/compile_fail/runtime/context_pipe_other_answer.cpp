@@ -1,4 +1,5 @@
-// expect: mapper_must_take_a_result_of<int>
+// expect: casty::pipe_to_self: the mapper cannot be called with the result
+// expect-note: mapper_must_take_a_result_of<int>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

@@ -1,0 +1,80 @@
+/// @file
+/// The typed part of `pipe_to_self`, which maps the result of an ask to a message.
+#pragma once
+
+#include <cstdint>
+#include <type_traits>
+#include <utility>
+
+#include "casty/core/detail/diagnostic.hpp"
+#include "casty/runtime/ask.hpp"
+
+namespace casty {
+
+// diagnostic
+/// Diagnostic for a `pipe_to_self` whose mapper cannot be called with the result.
+template <class Reply>
+struct mapper_must_take_a_result_of : detail::diagnostic {
+  static_assert(detail::is_free_of<mapper_must_take_a_result_of>,
+                "casty::pipe_to_self: the mapper cannot be called with the result of the ask; give "
+                "it one parameter of type casty::result<Reply>");
+};
+
+// diagnostic
+/// Diagnostic for a `pipe_to_self` whose mapper returns a type that the actor does not accept.
+template <class Protocol, class Given>
+struct mapper_must_give_a_message_of : detail::diagnostic {
+  static_assert(detail::is_free_of<mapper_must_give_a_message_of>,
+                "casty::pipe_to_self: the mapper returns a type that the actor does not accept; "
+                "return a message of the protocol, or add the type to the protocol");
+};
+
+namespace detail {
+
+template <class Protocol, class Reply, class Mapper>
+struct mapped_pipe : pipe {
+  explicit mapped_pipe(Mapper map) : pipe{&make_message, &destroy_pipe}, mapper(std::move(map)) {}
+
+  static envelope* make_message(pipe* self, const actor_handle& to, ask_state* block,
+                                const ask_failure& failure) {
+    using message = std::remove_cvref_t<std::invoke_result_t<Mapper&, result<Reply>>>;
+    constexpr auto tag = static_cast<std::uint16_t>(meta::index_of<messages_of<Protocol>, message>);
+    auto& mapper = static_cast<mapped_pipe*>(self)->mapper;
+    return detail::seal_with<message>(to, tag, [&](void* storage) {
+      ::new (storage) message(mapper(detail::take_reply_value<Reply>(block, failure)));
+    });
+  }
+  static void destroy_pipe(pipe* self) noexcept {
+    auto* mapped = static_cast<mapped_pipe*>(self);
+    mapped->~mapped_pipe();
+    detail::free_block(mapped, sizeof(mapped_pipe));
+  }
+  static pipe* create(Mapper mapper) {
+    block_guard guard(allocate_block(sizeof(mapped_pipe)), sizeof(mapped_pipe));
+    auto* made = ::new (guard.block) mapped_pipe(std::move(mapper));
+    guard.block = nullptr;
+    return made;
+  }
+
+  Mapper mapper;
+};
+
+template <class Protocol, class Reply, class Mapper>
+[[nodiscard]] pipe* make_pipe(Mapper mapper) {
+  if constexpr (!std::is_invocable_v<Mapper&, result<Reply>>) {
+    mapper_must_take_a_result_of<Reply>::see();
+    return nullptr;
+  } else {
+    using made = std::remove_cvref_t<std::invoke_result_t<Mapper&, result<Reply>>>;
+    if constexpr (accepts<Protocol, made>) {
+      return mapped_pipe<Protocol, Reply, Mapper>::create(std::move(mapper));
+    } else {
+      mapper_must_give_a_message_of<Protocol, made>::see();
+      return nullptr;
+    }
+  }
+}
+
+}  // namespace detail
+
+}  // namespace casty
