@@ -18,6 +18,8 @@ namespace {
 
 // The messages of the shard wait meanwhile.
 constexpr duration projection_stop_timeout = duration::seconds(1);
+// Each part logs each failed attempt, so the delay is long.
+constexpr duration projection_thread_retry_delay = duration::seconds(10);
 constexpr std::uint32_t projection_threads_max = 4;
 constexpr std::size_t projection_name_bytes_max = 100;
 
@@ -37,12 +39,21 @@ void shard_runner::start_projections() {
     return;
   }
   for (const projection_definition& each : type_->storage->projections().definitions()) {
-    if (!projectors_.contains(each.name)) {
+    if (projectors_.contains(each.name)) {
+      continue;
+    }
+    try {
       const auto started = spawn_projector(self().actor, type_->storage, shard_.token(), each);
       projectors_.emplace(each.name, detail::ref_access::get(started));
       ctx_.watch_with(started, runner_event([name = each.name](shard_runner& runner) {
                         runner.projector_ended(name);
                       }));
+    } catch (const error& failure) {
+      ctx_.log().warning("a projection waits for a thread",
+                         {{"projection", each.name}, {"reason", failure.what()}});
+      ctx_.timers().once("start projections",
+                         runner_event([](shard_runner& runner) { runner.start_projections(); }),
+                         projection_thread_retry_delay);
     }
   }
 }

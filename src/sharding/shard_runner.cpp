@@ -64,6 +64,23 @@ detail::behavior_base supervised_list(const std::shared_ptr<shard_token>& token,
                        outermost_strategy(duration::seconds(8), false));
 }
 
+// If a blocking entity cannot get a thread, an actor that fails to start takes its place. The shard
+// then treats it like any entity that cannot start, and tries again later.
+actor_handle spawn_unnamed_entity(detail::cell* shard_actor, detail::behavior_base entity,
+                                  const detail::own_options& options,
+                                  const std::shared_ptr<shard_token>& token,
+                                  detail::entity_traits traits) {
+  try {
+    return detail::spawn_own_child(shard_actor, std::move(entity), {}, options);
+  } catch (const error& failure) {
+    const auto fail = [failure]() -> detail::behavior_base { throw error(failure); };
+    return detail::spawn_own_child(shard_actor,
+                                   supervised_by(with_token(token, traits, fail),
+                                                 outermost_strategy(restart_backoff().max, true)),
+                                   {}, {.mailbox = options.mailbox});
+  }
+}
+
 }  // namespace
 
 std::string shard_actor_name(const std::string& type, std::uint32_t number) {
@@ -117,10 +134,10 @@ void shard_runner::storage_opened() {
 actor_handle shard_runner::start_entity(const std::string& id, std::uint64_t run,
                                         unsigned failed_starts) {
   const bool needs_lease = type_->is_singleton || keeps_list();
+  const detail::entity_traits traits{failed_starts, needs_lease, !type_->storage->layout().is_data};
   const auto make = [&] {
-    detail::behavior_base entity =
-        with_token(shard_.token(), {failed_starts, needs_lease, !type_->storage->layout().is_data},
-                   [type = type_, id] { return type->make_entity(id, type->shards); });
+    detail::behavior_base entity = with_token(
+        shard_.token(), traits, [type = type_, id] { return type->make_entity(id, type->shards); });
     if (const std::optional<one_for_one_strategy>& of_type = type_->entities->supervision()) {
       entity = supervised_by(std::move(entity), {*of_type, false, true});
     }
@@ -132,7 +149,7 @@ actor_handle shard_runner::start_entity(const std::string& id, std::uint64_t run
   try {
     started = detail::spawn_own_child(self().actor, make(), id, options);
   } catch (const error&) {  // not every id is a name, and the former entity may still be stopping
-    started = detail::spawn_own_child(self().actor, make(), {}, options);
+    started = spawn_unnamed_entity(self().actor, make(), options, shard_.token(), traits);
     has_name = false;
   }
   watch_entity(started, id, run, has_name);

@@ -11,6 +11,7 @@
 
 #include "casty/actor.hpp"
 #include "casty/testkit/test_system.hpp"
+#include "support/thread_shortage.hpp"
 
 namespace {
 
@@ -250,5 +251,33 @@ TEST_CASE("runtime/blocking: without a free thread, blocking actors share the wo
   CHECK(system.ask<Count>(parent).get() == 100);
   CHECK(system.balanced());
 }
+
+TEST_CASE("runtime/blocking: a spawn throws if its thread cannot start, and can be retried") {
+  casty::actor_system system(one_worker());
+  const auto parent = system.spawn(manager());
+  {
+    const support::thread_shortage shortage;
+    CHECK_THROWS_WITH_AS(system.spawn(blocker(), "a", on_own_thread),
+                         doctest::Contains("unavailable: cannot start a thread"), casty::error);
+    CHECK(system.ask<Hire>(parent, false).wait().error() == casty::errc::no_reply);
+  }
+
+  CHECK(system.ask<Ping>(system.spawn(blocker(), "a", on_own_thread)).get() == 1);
+}
+
+#ifndef CASTY_SANITIZED  // a sanitizer needs much memory for each thread
+TEST_CASE("runtime/blocking: the log warns once when the limit of dedicated threads is reached") {
+  std::atomic<int> warnings = 0;
+  casty::actor_system system({.workers = 1, .log_to = [&](const casty::log_line& line) {
+                                warnings += line.text.starts_with("all dedicated threads");
+                              }});
+
+  for (int each = 0; each < 1030; ++each) {
+    system.spawn(blocker(), {}, on_own_thread);
+  }
+
+  CHECK(warnings == 1);
+}
+#endif
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <stdexcept>
 #include <string>
 #include <thread>
+#include <unordered_set>
 #include <utility>
 
 #include <doctest/doctest.h>
@@ -13,6 +14,7 @@
 #include "casty/config/load.hpp"
 #include "casty/simulation.hpp"
 #include "support/simulated_members.hpp"
+#include "support/thread_shortage.hpp"
 
 namespace entity_options_test {
 
@@ -205,6 +207,31 @@ TEST_CASE("sharding/entity_options: a blocking type has as many threads as its o
   CHECK(blocking_node(file, {.dispatcher = casty::dispatcher::shared}).threads_of_many() == 1);
   CHECK(blocking_node("defaults.dispatcher = 'blocking'", {}).threads_of_many() == 16);
   CHECK_THROWS_AS(blocking_node("", {.threads = 1025}), casty::error);
+}
+
+TEST_CASE("sharding/entity_options: a blocking entity does not start without any thread") {
+  blocking_node blocking("", {.num_shards = 1, .dispatcher = casty::dispatcher::blocking});
+  {
+    const support::thread_shortage shortage;
+    CHECK_THROWS_WITH_AS(blocking.thread_of("first"), doctest::Contains("cannot start a thread"),
+                         casty::error);
+  }
+  const std::uint64_t thread = blocking.thread_of("second");
+
+  const support::thread_shortage shortage;
+  CHECK(blocking.thread_of("third") == thread);
+}
+
+TEST_CASE("sharding/entity_ref: hash and order agree with equality") {
+  blocking_node hosted("", {});
+  const auto others = hosted.node.spawn(
+      behaviors::sharded([&](const std::string& /*id*/) { return hosted.blocker(); }), "others");
+
+  const auto refs = {hosted.entities["b"], hosted.entities["a"], hosted.entities["b"], others["b"]};
+
+  CHECK(std::set(refs).size() == 3);
+  CHECK(std::set(refs).begin()->id() == "a");
+  CHECK(std::unordered_set(refs).size() == 3);
 }
 
 TEST_CASE("sharding/entity_options: an entity that blocks does not silence the only worker") {

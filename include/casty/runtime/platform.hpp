@@ -90,7 +90,10 @@ class scheduler {
   /// Starts the workers, which run until `stop`.
   virtual void start(worker_loop& loops) = 0;
   /// Runs one more worker with this number on a dedicated thread, for actors that block. Returns
-  /// false if there is no such thread; then these actors share the workers. From any thread.
+  /// false if the scheduler does not provide such a thread; then these actors share the workers.
+  /// From any thread.
+  ///
+  /// @throws  `casty::error` with unavailable if the thread cannot be started. The spawn fails.
   [[nodiscard]] virtual bool add(unsigned /*worker*/) { return false; }
   /// Waits until all loops have ended. Returns false if some are still running at `deadline`.
   virtual bool stop(duration deadline) noexcept = 0;

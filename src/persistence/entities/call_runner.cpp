@@ -118,6 +118,9 @@ class attempt_queue {
       return each.second.state != phase::running && each.second.offer.valid_until <= time;
     });
     std::erase_if(waiting_, [this](const std::string& key) { return !calls_.contains(key); });
+    if (std::exchange(lacks_threads_, false)) {
+      begin_attempts();
+    }
     wall_ms oldest = time;
     std::string oldest_entity;
     for (auto& [key, each] : calls_) {
@@ -167,16 +170,21 @@ class attempt_queue {
   void begin_attempts() {
     for (; running_ < options().at_once && !waiting_.empty(); waiting_.pop_front()) {
       known_call& next = calls_.at(waiting_.front());
-      attempt_order order{waiting_.front(), std::exchange(next.offer.call, {})};
       next.running_since = now();
-      next.state = next.running_since < next.offer.valid_until ? phase::running : phase::paused;
+      const bool is_valid = next.running_since < next.offer.valid_until;
+      if (is_valid && settings_.function->blocks && !has_thread_for(next)) {
+        return;
+      }
+      attempt_order order{waiting_.front(), std::exchange(next.offer.call, {})};
+      next.state = is_valid ? phase::running : phase::paused;
       if (next.state == phase::paused) {
         continue;
       }
       ++running_;
       const trace_switch traced(next.trace);
       if (settings_.function->blocks) {
-        next.thread = take_thread();
+        next.thread = idle_threads_.back();
+        idle_threads_.pop_back();
         next.thread->tell(std::move(order));
       } else {
         run_attempt(*settings_.function, order, actor(), ctx_.self());
@@ -184,12 +192,20 @@ class attempt_queue {
     }
   }
 
-  [[nodiscard]] actor_ref<attempt_order> take_thread() {
-    if (!idle_threads_.empty()) {
-      const actor_ref<attempt_order> idle = idle_threads_.back();
-      idle_threads_.pop_back();
-      return idle;
+  // Without a thread, the call waits until an attempt ends, or until the next review.
+  [[nodiscard]] bool has_thread_for(known_call& call) {
+    if (idle_threads_.empty() && !lacks_threads_) {
+      try {
+        idle_threads_.push_back(start_thread());
+      } catch (const error& failure) {
+        lacks_threads_ = true;
+        report(call, "a call waits for a thread", std::string(detail_of(failure)));
+      }
     }
+    return !idle_threads_.empty();
+  }
+
+  [[nodiscard]] actor_ref<attempt_order> start_thread() {
     auto attempting = behaviors::receive<attempt_order>(
         [function = settings_.function, runner = ctx_.self()](actor_context<attempt_order>& ctx,
                                                               const attempt_order& order) {
@@ -197,7 +213,8 @@ class attempt_queue {
           return behaviors::same;
         });
     return ref_access::make<attempt_order>(
-        spawn_own_child(actor(), std::move(attempting), {}, {.dispatcher = dispatcher::blocking}));
+        spawn_own_child(actor(), std::move(attempting), {},
+                        {.dispatcher = dispatcher::blocking, .may_share_workers = false}));
   }
 
   // The log has only the first trouble of a call.
@@ -219,6 +236,7 @@ class attempt_queue {
   std::deque<std::string> waiting_;
   std::uint32_t running_ = 0;
   std::vector<actor_ref<attempt_order>> idle_threads_;
+  bool lacks_threads_ = false;  // a thread has failed to start since the last review
 };
 
 }  // namespace

@@ -127,16 +127,37 @@ worker* worker_pool::free_dedicated_worker() {
   return add_dedicated_worker(worker_use::dedicated);
 }
 
-// The caller holds the lock. Null if the platform has no thread left.
+// The caller holds the lock. Null if the scheduler does not provide the thread.
 worker* worker_pool::add_dedicated_worker(worker_use use) {
   const auto number = static_cast<unsigned>(workers.size() + dedicated_workers.size());
   dedicated_workers.push_back(std::make_unique<worker>(*this, number, use));
   // The new thread looks up its worker as soon as the lock is free.
-  if (platform.scheduler->add(number)) {
-    return dedicated_workers.back().get();
+  try {
+    if (platform.scheduler->add(number)) {
+      return dedicated_workers.back().get();
+    }
+  } catch (...) {
+    dedicated_workers.pop_back();
+    throw;
   }
   dedicated_workers.pop_back();
+  has_reached_thread_limit_ = !dedicated_workers.empty();
   return nullptr;
+}
+
+void worker_pool::check_thread_limit(bool may_share_workers) {
+  if (!has_reached_thread_limit_) {
+    return;
+  }
+  if (!may_share_workers) {
+    throw error(errc::unavailable, "all dedicated threads of the system are in use");
+  }
+  if (!has_logged_thread_limit_.exchange(true)) {
+    log.write(log_level::warning,
+              "all dedicated threads are in use, so further blocking actors run on the shared "
+              "workers and delay other actors; use a pool of fewer blocking actors",
+              {});
+  }
 }
 
 worker_inbox& worker_pool::start_timekeeper() noexcept {
@@ -152,7 +173,7 @@ worker_inbox& worker_pool::start_timekeeper() noexcept {
     if (const worker* dedicated_worker = add_dedicated_worker(worker_use::timers)) {
       chosen = dedicated_worker->inbox;
     }
-  } catch (const std::exception&) {  // no memory: the first worker keeps the timers
+  } catch (const std::exception&) {  // no thread or memory: the first worker keeps the timers
   }
   timekeeper_.store(chosen, std::memory_order_release);
   return *chosen;

@@ -38,11 +38,17 @@ struct worker_pool : system_services, worker_loop {
     return !terminated.load(std::memory_order_acquire) && use();
   }
   /// Calls `use` with a worker whose thread runs one blocking actor and its children. False if the
-  /// platform has no thread left.
+  /// scheduler does not provide such a thread, or the system terminates.
+  ///
+  /// @throws  `casty::error` with unavailable if the thread cannot be started.
   template <class Use>
   bool on_dedicated_thread(const Use& use) {
     return before_shutdown([&] { return on_free_thread(use); });
   }
+  /// Call it when a blocking actor has got no thread. If the reason is the scheduler's limit, it
+  /// logs one warning, or throws `casty::error` with unavailable. It does nothing if the scheduler
+  /// has no dedicated threads at all, as in the test kit.
+  void check_thread_limit(bool may_share_workers);
   void release_thread(worker& dedicated_worker) noexcept override;
 
   [[nodiscard]] std::vector<worker*> all_workers() const;
@@ -89,6 +95,8 @@ struct worker_pool : system_services, worker_loop {
 
   std::atomic<std::uint32_t> next_worker_number_{0};
   std::atomic<std::uint32_t> ended_{0};  // workers whose threads have ended
+  std::atomic<bool> has_reached_thread_limit_{false};
+  std::atomic<bool> has_logged_thread_limit_{false};
 };
 
 /// Every system has a pool: `engine` derives from it.

@@ -9,9 +9,11 @@
 #include <chrono>
 #include <ctime>
 #include <random>
+#include <string>
 #include <system_error>
 #include <thread>
 
+#include "casty/core/error.hpp"
 #include "core/mix_bits.hpp"
 #include "runtime/memory/brief_wait.hpp"
 #include "runtime/services/boot_time_cache.hpp"
@@ -158,9 +160,12 @@ bool default_platform::add(unsigned worker) {
   try {
     threads_[worker] = std::make_unique<worker_thread>();
     run(worker);
-  } catch (const std::exception&) {  // no thread left
+  } catch (const std::exception& failure) {
     threads_[worker].reset();
-    return false;
+    throw error(errc::unavailable,
+                std::string("cannot start a thread for a blocking actor: ") + failure.what() +
+                    "; raise the limit of threads (ulimit -u, or pids.max of a container), or run "
+                    "fewer blocking actors");
   }
   return true;
 }

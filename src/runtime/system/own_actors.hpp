@@ -24,8 +24,10 @@ class thread_pool {
  public:
   explicit thread_pool(std::uint32_t threads_max) noexcept : threads_max_(threads_max) {}
 
-  /// The worker for the next actor, if possible one that is not blocked. Null if the platform has
-  /// no thread left.
+  /// The worker for the next actor, if possible one that is not blocked. Null if the scheduler
+  /// does not provide a thread.
+  ///
+  /// @throws  `casty::error` with unavailable if the pool has no thread, and cannot start one.
   [[nodiscard]] worker* next_worker(system_services& system);
 
  private:
@@ -46,6 +48,8 @@ struct own_options {
   /// Only for a child. Replaces `dispatcher`.
   thread_pool* pool = nullptr;
   own_home home = own_home::any;
+  /// Only for a blocking child: see `worker_pool::check_thread_limit`.
+  bool may_share_workers = true;
 };
 
 /// Like `spawn_top`.

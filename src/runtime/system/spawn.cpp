@@ -62,6 +62,9 @@ cell* make_cell(system_services& system, worker_inbox* home, const spawn_request
   }
   spawn_rollback made(allocate_cell());
   cell* actor = made.actor;
+  if (system.platform.scheduler->chooses()) {
+    assign_ascending_generation(actor);
+  }
   __atomic_store_n(&actor->owner, home, __ATOMIC_RELEASE);
   __atomic_store_n(&actor->parent, parent, __ATOMIC_RELEASE);
   give_number(actor, next_number(system));
@@ -127,18 +130,22 @@ actor_handle spawn_on_other_worker(system_services& system, worker& home,
   return (parent->flags & (stopping | restarting)) != 0;
 }
 
-actor_handle spawn_settled(worker& parent_worker, const spawn_request& request) {
+actor_handle spawn_settled(worker& parent_worker, const spawn_request& request,
+                           bool may_share_workers = true) {
   cell* parent = request.parent;
-  actor_handle made;
-  if (wants_dedicated_thread(request.options) && !is_stopping_children(parent) &&
-      pool_of(parent_worker.system).on_dedicated_thread([&](worker& dedicated_worker) {
-        rare_data& rare = rare_data_of(parent);
-        rare.dedicated_children.reserve(rare.dedicated_children.size() + 1);
-        made = spawn_on_other_worker(parent_worker.system, dedicated_worker, request);
-        rare.dedicated_children.push_back(made);
-        ++rare.children;
-      })) {
-    return made;
+  if (wants_dedicated_thread(request.options) && !is_stopping_children(parent)) {
+    worker_pool& pool = pool_of(parent_worker.system);
+    actor_handle made;
+    if (pool.on_dedicated_thread([&](worker& dedicated_worker) {
+          rare_data& rare = rare_data_of(parent);
+          rare.dedicated_children.reserve(rare.dedicated_children.size() + 1);
+          made = spawn_on_other_worker(pool, dedicated_worker, request);
+          rare.dedicated_children.push_back(made);
+          ++rare.children;
+        })) {
+      return made;
+    }
+    pool.check_thread_limit(may_share_workers);
   }
   cell* actor = make_cell(parent_worker.system, parent_worker.inbox, request);
   if (is_stopping_children(parent)) {
@@ -224,6 +231,9 @@ std::size_t worker::count_top_spawn() noexcept {
 // Spawns an actor that has no name, interceptors, bounded mailbox or dedicated thread.
 actor_handle worker::spawn_plain(cell* parent, behavior_base& first) {
   cell* actor = allocate_cell();
+  if (chooses_) [[unlikely]] {
+    assign_ascending_generation(actor);
+  }
   __atomic_store_n(&actor->owner, inbox, __ATOMIC_RELEASE);
   __atomic_store_n(&actor->parent, parent, __ATOMIC_RELEASE);
   give_number(actor, take_number());
@@ -279,12 +289,14 @@ actor_handle spawn_top(system_services* system, behavior_base&& first, std::stri
   }
   const spawn_options settled = settled_options(*system, first, name, options);
   const spawn_request request{nullptr, first, name, settled};
-  actor_handle made;
-  if (wants_dedicated_thread(settled) &&
-      pool_of(*system).on_dedicated_thread([&](worker& dedicated_worker) {
-        made = spawn_on_other_worker(*system, dedicated_worker, request);
-      })) {
-    return made;
+  if (wants_dedicated_thread(settled)) {
+    actor_handle made;
+    if (pool_of(*system).on_dedicated_thread([&](worker& dedicated_worker) {
+          made = spawn_on_other_worker(*system, dedicated_worker, request);
+        })) {
+      return made;
+    }
+    pool_of(*system).check_thread_limit(true);
   }
   return spawn_on(*system, home_for_top_actor(pool_of(*system)), request);
 }
@@ -321,15 +333,25 @@ actor_handle spawn_own_child(cell* parent, behavior_base&& first, std::string_vi
   actor_handle made;
   return home != nullptr && spawn_migrated(current.system, *home, request, made)
              ? made
-             : spawn_settled(current, request);
+             : spawn_settled(current, request, options.may_share_workers);
 }
 
 // The threads are taken from those of blocking actors, and are not given back.
 worker* thread_pool::next_worker(system_services& system) {
   const std::lock_guard lock(mutex_);
-  if (workers_.size() < threads_max_ &&
-      pool_of(system).on_dedicated_thread([this](worker& added) { workers_.push_back(&added); })) {
-    return workers_.back();
+  try {
+    const auto add = [this](worker& added) { workers_.push_back(&added); };
+    if (workers_.size() < threads_max_ && pool_of(system).on_dedicated_thread(add)) {
+      return workers_.back();
+    }
+  } catch (const error&) {  // the actor can share a thread that the pool has already
+    if (workers_.empty()) {
+      throw;
+    }
+  }
+  if (workers_.empty()) {
+    pool_of(system).check_thread_limit(true);
+    return nullptr;
   }
   // If most threads are blocked, the others would get all new actors, and keep them.
   const auto blocked = std::count_if(workers_.begin(), workers_.end(),
@@ -340,7 +362,7 @@ worker* thread_pool::next_worker(system_services& system) {
       ++next_;
     }
   }
-  return workers_.empty() ? nullptr : workers_[next_++ % workers_.size()];
+  return workers_[next_++ % workers_.size()];
 }
 
 bool worker::may_spawn_plain() const noexcept {
