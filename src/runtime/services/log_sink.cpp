@@ -182,8 +182,8 @@ void log_sink::write_exception(std::string_view text, const std::exception_ptr& 
           {{"exception", name_of_current_exception()}, {"what", text_of_exception(failure)}}, path);
   } catch (...) {
     const std::string type = name_of_current_exception();
-    if (const std::string what = text_of_exception(failure); what != type) {
-      write(log_level::error, text, {{"exception", type}, {"what", what}}, path);
+    if (const std::string reason = text_of_exception(failure); reason != type) {
+      write(log_level::error, text, {{"exception", type}, {"what", reason}}, path);
     } else {
       write(log_level::error, text, {{"exception", type}}, path);
     }

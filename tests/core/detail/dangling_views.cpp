@@ -51,7 +51,7 @@ struct Copying {
 };
 struct Measuring {
   template <class Range>
-  constexpr Measuring(Range range) : size(range.size()) {}
+  constexpr Measuring(const Range& range) : size(range.size()) {}
   std::size_t size;
 };
 struct Constructed {
