@@ -1,5 +1,7 @@
 #include "casty/wire/archive.hpp"
 
+#include <algorithm>
+#include <climits>
 #include <string>
 
 #include "casty/core/error.hpp"
@@ -24,8 +26,38 @@ std::uint32_t output_archive::registerSharedPointer(const std::shared_ptr<const 
   return number;
 }
 
+void output_archive::write_version_once(std::size_t type_hash, std::uint32_t version) {
+  if (std::ranges::find(versioned_types_, type_hash) == versioned_types_.end()) {
+    versioned_types_.push_back(type_hash);
+    bytes().append_number(version);
+  }
+}
+
 input_archive::input_archive() : InputArchive(this) {}
 input_archive::~input_archive() = default;
+
+void input_archive::check_count_of_bits(std::uint64_t count) const {
+  if (!functions_.is_running || count > std::uint64_t{value_.from.left()} * CHAR_BIT) {
+    value_.from.throw_bad("more elements than bytes are left");
+  }
+}
+
+std::size_t input_archive::capacity_for_vector(std::size_t element_size) {
+  // A peer may announce elements that it does not send, also in nested vectors. So the sum of all
+  // reservations is limited by the size of the message.
+  constexpr std::size_t free_bytes = std::size_t{64} * 1024;
+  constexpr std::size_t expansion_max = 64;
+  const byte_reader& from = value_.from;
+  const std::size_t count = byte_reader(from).read_count();
+  if (!value_.is_stored) {
+    const std::size_t limit = free_bytes + expansion_max * (from.position() + from.left());
+    if (count > (limit - functions_.reserved_bytes) / element_size) {
+      return 0;
+    }
+    functions_.reserved_bytes += count * element_size;
+  }
+  return count;
+}
 
 void input_archive::registerSharedPointer(std::uint32_t number, std::shared_ptr<void> made) {
   if (!shared_->add(number & ~cereal::detail::msb_32bit, std::move(made))) {

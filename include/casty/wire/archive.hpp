@@ -28,6 +28,7 @@
 
 #include "casty/wire/archive_classes.hpp"  // IWYU pragma: export
 #include "casty/wire/bytes.hpp"
+#include "casty/wire/detail/special_values.hpp"
 #include "casty/wire/detail/times.hpp"
 #include "casty/wire/elements.hpp"
 #include "casty/wire/hash_tables.hpp"
@@ -46,6 +47,11 @@ template <class Struct>
   requires has_a_name<Struct>
 inline constexpr std::uint64_t struct_key_of<Struct> =
     detail::struct_key(name_of<Struct>, version_of<Struct>, member_count<Struct>);
+
+// The numbers that a `cereal::BinaryData` consists of. `Data` is a pointer or an array.
+template <class Data, class Unit = std::remove_cv_t<std::remove_all_extents_t<
+                          std::remove_pointer_t<std::remove_cvref_t<Data>>>>>
+using unit_of = std::conditional_t<std::is_void_v<Unit>, unsigned char, Unit>;
 
 // These write and read the first `left` fields. Unlike lambdas, they are shared by all structs with
 // the same types of fields.
@@ -70,26 +76,7 @@ struct field_reader {
 
 // cereal finds these functions by their names. It calls the first ones before and after each value.
 // They count nested structs, also those with serialization functions of their own. Every recursive
-// type is nested through a struct. The wrapper types of cereal do not count.
-template <class Type>
-inline constexpr bool counts_as_struct = std::is_class_v<Type> && !detail::shaped<Type>;
-template <class Value>
-inline constexpr bool counts_as_struct<cereal::NameValuePair<Value>> = false;
-template <class Size>
-inline constexpr bool counts_as_struct<cereal::SizeTag<Size>> = false;
-template <class Number>
-inline constexpr bool counts_as_struct<cereal::BinaryData<Number>> = false;
-template <class Key, class Value>
-inline constexpr bool counts_as_struct<cereal::MapItem<Key, Value>> = false;
-template <class Pointer>
-inline constexpr bool counts_as_struct<cereal::memory_detail::PtrWrapper<Pointer>> = false;
-template <class Part>
-inline constexpr bool counts_as_struct<std::shared_ptr<Part>> = false;
-
-template <class Archive>
-concept own_archive =
-    std::is_same_v<Archive, output_archive> || std::is_same_v<Archive, input_archive>;
-
+// type is nested through a struct.
 template <own_archive Archive, class Type>
 [[gnu::always_inline]] inline void prologue(Archive& archive, const Type&) {
   if constexpr (counts_as_struct<Type>) {
@@ -147,12 +134,12 @@ void save(output_archive& archive, const cereal::SizeTag<Size>& tag) {
 }
 template <class Size>
 void load(input_archive& archive, cereal::SizeTag<Size>& tag) {
-  tag.size = static_cast<std::remove_reference_t<Size>>(archive.bytes().read_count());
+  tag.size = static_cast<std::remove_reference_t<Size>>(archive.read_size_tag());
 }
 
 template <class Number>
 void save(output_archive& archive, const cereal::BinaryData<Number>& data) {
-  using number = std::remove_cv_t<std::remove_pointer_t<std::remove_cvref_t<Number>>>;
+  using number = detail::unit_of<Number>;
   if constexpr (std::endian::native == std::endian::little || sizeof(number) == 1) {
     archive.bytes().append(data.data, static_cast<std::size_t>(data.size));
   } else {
@@ -163,7 +150,7 @@ void save(output_archive& archive, const cereal::BinaryData<Number>& data) {
 }
 template <class Number>
 void load(input_archive& archive, cereal::BinaryData<Number>& data) {
-  using number = std::remove_cv_t<std::remove_pointer_t<std::remove_cvref_t<Number>>>;
+  using number = detail::unit_of<Number>;
   // Each bool is checked, because other values than 0 and 1 are invalid.
   if constexpr (!std::is_same_v<number, bool> &&
                 (std::endian::native == std::endian::little || sizeof(number) == 1)) {

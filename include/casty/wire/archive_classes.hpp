@@ -9,11 +9,16 @@
 #include <cstdint>
 #include <memory>
 #include <type_traits>
+#include <utility>
+#include <vector>
 
 #include <cereal/cereal.hpp>
 
 #include "casty/wire/bytes.hpp"
 #include "casty/wire/detail/cereal_functions.hpp"
+#include "casty/wire/detail/class_versions.hpp"
+#include "casty/wire/detail/object_tracker.hpp"
+#include "casty/wire/detail/special_types.hpp"
 #include "casty/wire/shared_objects.hpp"
 
 namespace casty::wire {
@@ -41,6 +46,34 @@ void check_alternative(const field_plan& plan, byte_reader next, std::size_t kno
 // Created on demand, because few archives need it.
 shared_objects& made(std::unique_ptr<shared_objects>& objects);
 
+// The state that both archives keep for the serialization functions of a user's classes.
+struct function_state {
+  object_tracker tracker;
+  bool is_running = false;         // also for the values within such a class
+  std::size_t reserved_bytes = 0;  // for vectors, since the outermost function began
+};
+
+// Exists while a serialization function of a user's class runs.
+class own_function_scope {
+ public:
+  explicit own_function_scope(function_state& state) noexcept
+      : state_(state), is_outermost_(!std::exchange(state.is_running, true)) {}
+  own_function_scope(const own_function_scope&) = delete;
+  own_function_scope& operator=(const own_function_scope&) = delete;
+  ~own_function_scope() {
+    if (is_outermost_) {
+      state_.is_running = false;
+      state_.reserved_bytes = 0;
+    }
+  }
+
+  [[nodiscard]] bool is_outermost() const noexcept { return is_outermost_; }
+
+ private:
+  function_state& state_;
+  bool is_outermost_;
+};
+
 }  // namespace detail
 
 class message_writer;
@@ -57,14 +90,21 @@ class output_archive : public cereal::OutputArchive<output_archive> {
   }
   ~output_archive() override;
 
-  /// Writes values, with the functions that cereal would choose.
+  /// Writes values, with their `casty::stored_as` or with the functions that cereal would choose.
   template <class Type>
   output_archive& operator()(Type&& value) {
     using plain = std::remove_const_t<std::remove_reference_t<Type>>;
-    if constexpr (detail::has_only_free_save<output_archive, plain>) {
+    if constexpr (detail::special_type<plain>) {
+      detail::process_special(*this, value);
+    } else if constexpr (detail::has_only_free_save<output_archive, plain>) {
       using cereal::epilogue, cereal::prologue;
       prologue(*this, value);
       (void)CEREAL_SAVE_FUNCTION_NAME(*this, static_cast<const plain&>(value));
+      epilogue(*this, value);
+    } else if constexpr (detail::written_with_version<output_archive, plain>) {
+      using cereal::epilogue, cereal::prologue;
+      prologue(*this, value);
+      detail::write_with_version(*this, value);
       epilogue(*this, value);
     } else {
       OutputArchive::operator()(static_cast<Type&&>(value));
@@ -76,6 +116,17 @@ class output_archive : public cereal::OutputArchive<output_archive> {
   output_archive& operator()(Types&&... values) {
     return ((*this)(static_cast<Types&&>(values)), ...);
   }
+  template <class Type>
+  output_archive& operator&(Type&& value) {
+    return (*this)(static_cast<Type&&>(value));
+  }
+  template <class Type>
+  output_archive& operator<<(Type&& value) {
+    return (*this)(static_cast<Type&&>(value));
+  }
+  /// Writes the data in `cereal::defer` now. Without this call, the data follows the outermost
+  /// class that has its own serialization functions.
+  void serializeDeferments() { functions_.tracker.process_all(); }
 
   /// Starts a value.
   void begin(byte_buffer& to, message_writer* message = nullptr) noexcept {
@@ -107,7 +158,11 @@ class output_archive : public cereal::OutputArchive<output_archive> {
     value_.to->append_varint(known);
     return known;
   }
+  // As in cereal, only the first object of a class has the class version.
+  void write_version_once(std::size_t type_hash, std::uint32_t version);
 
+  [[nodiscard]] detail::function_state& functions() noexcept { return functions_; }
+  [[nodiscard]] detail::object_tracker& tracker() noexcept { return functions_.tracker; }
   [[nodiscard]] detail::shared_objects& shared() { return detail::made(shared_); }
   // Hides the function of cereal with the same name, which cereal calls.
   [[nodiscard]] std::uint32_t registerSharedPointer(const std::shared_ptr<const void>& object);
@@ -115,6 +170,8 @@ class output_archive : public cereal::OutputArchive<output_archive> {
  private:
   value_state value_;
   std::unique_ptr<detail::shared_objects> shared_;
+  detail::function_state functions_;
+  std::vector<std::size_t> versioned_types_;
 };
 
 /// Determines whether bytes with fewer fields than the type are accepted. Missing fields then keep
@@ -132,11 +189,13 @@ class input_archive : public cereal::InputArchive<input_archive> {
   }
   ~input_archive() override;
 
-  /// Reads values, with the functions that cereal would choose.
+  /// Reads values, with their `casty::stored_as` or with the functions that cereal would choose.
   template <class Type>
   input_archive& operator()(Type&& value) {
     using plain = std::remove_reference_t<Type>;
-    if constexpr (detail::has_only_free_load<input_archive, plain>) {
+    if constexpr (detail::special_type<std::remove_const_t<plain>>) {
+      detail::process_special(*this, value);
+    } else if constexpr (detail::has_only_free_load<input_archive, plain>) {
       using cereal::epilogue, cereal::prologue;
       prologue(*this, value);
       (void)CEREAL_LOAD_FUNCTION_NAME(*this, value);
@@ -151,6 +210,17 @@ class input_archive : public cereal::InputArchive<input_archive> {
   input_archive& operator()(Types&&... values) {
     return ((*this)(static_cast<Types&&>(values)), ...);
   }
+  template <class Type>
+  input_archive& operator&(Type&& value) {
+    return (*this)(static_cast<Type&&>(value));
+  }
+  template <class Type>
+  input_archive& operator>>(Type&& value) {
+    return (*this)(static_cast<Type&&>(value));
+  }
+  /// Reads the data in `cereal::defer` now. Without this call, the data follows the outermost
+  /// class that has its own serialization functions.
+  void serializeDeferments() { functions_.tracker.process_all(); }
 
   /// Starts a value.
   void begin(byte_view from, missing_fields missing = missing_fields::refused,
@@ -186,15 +256,31 @@ class input_archive : public cereal::InputArchive<input_archive> {
   }
   /// Skips the fields from `known` to `stored`, after the known ones were read.
   void skip_fields(std::uint64_t key, std::uint64_t known, std::uint64_t stored);
+  // Reads a `cereal::SizeTag`. The caller may allocate that many elements, so the tag is limited by
+  // the remaining bytes. Within a class's own functions, it may count their bits.
+  [[nodiscard, gnu::always_inline]] std::size_t read_size_tag() {
+    const std::uint64_t size = value_.from.read_varint();
+    if (size > value_.from.left()) [[unlikely]] {
+      check_count_of_bits(size);
+    }
+    return static_cast<std::size_t>(size);
+  }
+  // The capacity to reserve for the vector that follows, within a class's own functions.
+  [[nodiscard]] std::size_t capacity_for_vector(std::size_t element_size);
 
+  [[nodiscard]] detail::function_state& functions() noexcept { return functions_; }
+  [[nodiscard]] detail::object_tracker& tracker() noexcept { return functions_.tracker; }
   [[nodiscard]] detail::shared_objects& shared() { return detail::made(shared_); }
   // Hide the functions of cereal with the same names, which cereal calls.
   void registerSharedPointer(std::uint32_t number, std::shared_ptr<void> made);
   [[nodiscard]] std::shared_ptr<void> getSharedPointer(std::uint32_t number);
 
  private:
+  void check_count_of_bits(std::uint64_t count) const;
+
   value_state value_;
   std::unique_ptr<detail::shared_objects> shared_;
+  detail::function_state functions_;
 };
 
 }  // namespace casty::wire

@@ -1,10 +1,16 @@
 /// @file
 /// Writes and reads the elements of lists and sorted containers.
+///
+/// Includes cereal.
 #pragma once
 
 #include <cstddef>
 #include <type_traits>
 #include <utility>
+#include <vector>
+
+#include "casty/wire/detail/object_tracker.hpp"
+#include "casty/wire/detail/special_types.hpp"
 
 namespace casty::wire {
 
@@ -15,6 +21,21 @@ namespace detail {
 // Reads a value that may lack a default constructor: see maker.hpp.
 template <class Type>
 struct maker;
+
+// True if an aggregate, or an aggregate within it, has a const field that takes memory.
+template <class Type>
+inline constexpr bool has_const_field = false;
+template <class... Fields>
+inline constexpr bool has_const_field<meta::type_list<Fields...>> =
+    (((std::is_const_v<Fields> && !std::is_empty_v<Fields>) || has_const_field<Fields>) || ...);
+template <derived_layout Struct>
+  requires(!adapted_for_hana<Struct> &&
+           !requires(Struct& value) { value = static_cast<Struct&&>(value); })
+inline constexpr bool has_const_field<Struct> = has_const_field<meta::fields<Struct>>;
+
+// True if a value is read into a default-constructed object.
+template <class Type>
+concept read_in_place = std::is_default_constructible_v<Type> && !has_const_field<Type>;
 
 }  // namespace detail
 
@@ -56,22 +77,60 @@ void load_each(Archive& archive, LoadElement load_element) {
 }
 template <class Archive, class Sequence>
 void load_elements(Archive& archive, Sequence& elements) {
-  elements.clear();
-  wire::load_each(archive, [&] {
-    using element = typename Sequence::value_type;
-    if constexpr (std::is_default_constructible_v<element>) {
+  using element = typename Sequence::value_type;
+  const auto append = [&] {
+    if constexpr (detail::read_in_place<element>) {
       archive(elements.emplace_back());
     } else {
       elements.push_back(detail::maker<element>::make(archive));
     }
-  });
+  };
+  elements.clear();
+  if constexpr (detail::is_instance_of<Sequence, std::vector> && detail::may_be_tracked<element>) {
+    // The elements may defer data until the class around them ends, so they must stay in place.
+    if (archive.functions().is_running) {
+      elements.reserve(archive.capacity_for_vector(sizeof(element)));
+    }
+    wire::load_each(archive, [&, start = archive.tracker().now()] {
+      if (elements.size() == elements.capacity()) {
+        archive.tracker().expire(start, detail::lost_by_move<element>);
+      }
+      append();
+    });
+  } else {
+    wire::load_each(archive, append);
+  }
 }
-// Elements with equal keys keep their order. The function of cereal reverses it.
+// Elements with equal keys keep their order. The function of cereal reverses it. The entry of a map
+// is not read as a pair, which could have a `stored_as`.
 template <class Element, class Archive, class Sorted>
 void load_sorted(Archive& archive, Sorted& elements) {
   elements.clear();
-  wire::load_each(archive,
-                  [&] { elements.insert(elements.end(), detail::maker<Element>::make(archive)); });
+  wire::load_each(archive, [&] {
+    [[maybe_unused]] detail::object_tracker::position start;
+    if constexpr (detail::may_be_tracked<Sorted>) {
+      start = archive.tracker().now();
+    }
+    [[maybe_unused]] const std::size_t size = elements.size();
+    if constexpr (!requires { typename Sorted::mapped_type; }) {
+      elements.insert(elements.end(), detail::maker<Element>::make(archive));
+    } else if constexpr (detail::read_in_place<typename Sorted::key_type> &&
+                         detail::read_in_place<typename Sorted::mapped_type>) {
+      auto key = typename Sorted::key_type();
+      auto value = typename Sorted::mapped_type();
+      archive(key, value);
+      elements.emplace_hint(elements.end(), std::move(key), std::move(value));
+    } else {
+      auto key = detail::maker<typename Sorted::key_type>::make(archive);
+      elements.emplace_hint(elements.end(), std::move(key),
+                            detail::maker<typename Sorted::mapped_type>::make(archive));
+    }
+    if constexpr (detail::may_be_tracked<Sorted>) {
+      const bool is_dropped = elements.size() == size;
+      archive.tracker().expire(
+          start, is_dropped ? detail::held_by::unique_pointer : detail::lost_by_move<Element>);
+    }
+  });
 }
 
 }  // namespace casty::wire

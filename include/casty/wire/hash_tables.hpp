@@ -3,6 +3,8 @@
 ///
 /// Each new key is compared with all keys of its bucket: 200,000 keys in one bucket take seconds.
 /// The limits protect a node from its peers. They do not apply to stored values.
+///
+/// Includes cereal.
 #pragma once
 
 #include <algorithm>
@@ -164,6 +166,10 @@ void load_table(Archive& archive, Table& table) {
   collision_budget budget{free_collisions + collisions_a_key_max * count};
   wire::load_each(archive, [&] {
     const std::size_t size = table.size();
+    [[maybe_unused]] object_tracker::position start;
+    if constexpr (may_be_tracked<Table>) {
+      start = archive.tracker().now();
+    }
     auto key = maker<typename Table::key_type>::make(archive);
     if (has_limits) {
       detail::limit_collisions(archive.bytes(), table, key, budget);
@@ -175,6 +181,11 @@ void load_table(Archive& archive, Table& table) {
     }
     if (has_limits && table.size() == size) {
       archive.bytes().throw_bad("a hash table repeats a key");
+    }
+    if constexpr (may_be_tracked<Table>) {
+      if (table.size() == size) {  // the element was destroyed
+        archive.tracker().expire(start, held_by::unique_pointer);
+      }
     }
   });
   // The last growth of the table may have moved earlier keys into one bucket.
