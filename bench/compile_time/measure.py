@@ -86,7 +86,27 @@ def behavior_of(name, messages):
     )
 
 
+def large_protocol(form, messages):
+    """A behavior with a state, for a protocol in one of the FORMS."""
+    names = [f"M{i}" for i in range(messages)]
+    text = INCLUDE + "".join(f"struct {name} {{ int value; }};\n" for name in names)
+    if form == "joined":
+        parts = [f"casty::protocol<{', '.join(names[i : i + 10])}>" for i in range(0, messages, 10)]
+        text += '#include "casty/core/joined.hpp"\n'
+        text += f"struct Large : casty::joined<{', '.join(parts)}> {{}};\n"
+    else:
+        text += f"struct Large : casty::protocol<{', '.join(names)}> {{}};\n"
+    context = form if form == "auto& ctx" else "casty::actor_context<Large>& ctx"
+    handlers = ",\n".join(
+        f"[]({context}, int& last, {name} m) {{ last = m.value; return casty::behaviors::same; }}"
+        for name in names
+    )
+    return f"{text}auto large() {{ return casty::behaviors::with_state<Large>(0, {handlers}); }}\n"
+
+
 SIZES = (4, 16, 64, 128)
+FORMS = ("plain", "joined", "auto& ctx")
+LARGE = 300  # messages; more than the 256 operands that clang allows in a fold
 
 
 def programs_to_measure():
@@ -108,6 +128,8 @@ def programs_to_measure():
         programs[f"ten {level}"] = (INCLUDE + ten, level)
     for size in SIZES:
         programs[f"protocol {size}"] = (INCLUDE + behavior_of("M", size), "-O0")
+    for form in FORMS:
+        programs[form] = (large_protocol(form, LARGE), "-fsyntax-only")
     return programs
 
 
@@ -131,6 +153,9 @@ def figures_of(least):
         figures.append((f"protocol of {size}, header included", whole - time["empty"], "ms", goal))
         figures.append((f"protocol of {size}, without header", whole - time["header"], "ms", None))
     figures.append(("protocol of 128, memory", memory["protocol 128"], "MB", 120))
+    for form in FORMS:
+        goal = None if form == "plain" else round(2 * time["plain"])
+        figures.append((f"syntax of {LARGE} messages, {form}", time[form], "ms", goal))
     return figures
 
 

@@ -94,7 +94,7 @@ TEST_CASE("core/behavior: a copied behavior has its own state") {
 
 TEST_CASE("core/behavior: copying a behavior that cannot be copied throws, and changes nothing") {
   behavior<Sum> original = sum_in(Owned{});
-  CHECK_THROWS_AS(behavior<Sum>{original}, casty::error);
+  CHECK_THROWS_AS((void)behavior<Sum>{original}, casty::error);
   casty::testkit::test_system system;
   const auto to = system.spawn(std::move(original));
   to.tell(Add{1});

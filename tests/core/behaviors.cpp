@@ -79,6 +79,25 @@ constexpr auto with_auto_state = [](auto& ctx, auto& table, const Put& m) {
 };
 static_assert(takes<Entries, decltype(with_auto_state)>);
 
+// A generic handler is refused for its true cause, and without errors in its body.
+using casty::detail::defect;
+template <class Handler>
+constexpr defect flaw = casty::detail::described<Store, Entries, Handler>::flaw;
+
+constexpr auto auto_mutable = [](auto&, Put) mutable { return outcome::same; };
+constexpr auto auto_by_reference = [](auto&, Put&) { return outcome::same; };
+constexpr auto auto_other_state = [](auto&, int&, Put) { return outcome::same; };
+constexpr auto auto_second = [](Entries&, auto& ctx, Put) { return ctx.missing; };
+constexpr auto auto_both = [](auto&, const auto& m) { return m.missing; };
+constexpr auto auto_last = [](Context&, Entries&, auto m) { return m.missing; };
+static_assert(flaw<decltype(auto_mutable)> == defect::is_mutable);
+static_assert(flaw<decltype(auto_by_reference)> == defect::by_reference);
+static_assert(flaw<decltype(auto_other_state)> == defect::arguments);
+static_assert(flaw<decltype(auto_second)> == defect::no_signature);
+static_assert(flaw<Entries> == defect::no_signature);
+static_assert(flaw<decltype(auto_both)> == defect::is_auto);
+static_assert(flaw<decltype(auto_last)> == defect::is_auto);
+
 // The accepted space of `otherwise`, then the refused one.
 template <class... Handlers>
 constexpr bool rests =

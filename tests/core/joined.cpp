@@ -22,6 +22,9 @@ struct Order : casty::joined<Payments, Shipping, int, Pay> {};
 
 static_assert(std::is_base_of_v<casty::protocol<Pay, Refund, Ship, int>, Order>);
 static_assert(std::is_same_v<casty::joined<>, casty::protocol<>>);
+static_assert(
+    std::is_same_v<casty::protocol_of<decltype(boost::hana::tuple_t<Ship, Pay, Ship, int, Pay>)>,
+                   casty::protocol<Ship, Pay, int>>);
 static_assert(casty::part_of<Shipping, Order>);
 
 constexpr auto is_request = [](auto type) {

@@ -109,6 +109,24 @@ class behavior_base {
   }
 };
 
+// Closures with a user's values specialize this with `meta::is_copyable`.
+template <class Closure>
+inline constexpr bool is_clonable = std::is_copy_constructible_v<Closure>;
+
+template <class Closure>
+struct closure_storage;
+
+// Copies a closure. This does not compile if a lambda's capture or a class's private member only
+// seems copyable, like a vector of unique_ptr. The name is the remedy, because compilers print it
+// with that error.
+template <class Closure>
+void if_this_copy_fails_hold_the_value_in_a_unique_ptr(const void* from, void* to) {
+  if constexpr (is_clonable<Closure>) {
+    const Closure& original = closure_storage<Closure>::stored_in(const_cast<void*>(from));
+    closure_storage<Closure>::construct(to, original);
+  }
+}
+
 // Stores a closure in the slot, or boxed in a pooled block that the slot points to.
 template <class Closure>
 struct closure_storage {
@@ -151,17 +169,13 @@ struct closure_storage {
       closure.~Closure();
     }
   }
-  static void clone(const void* from, void* to) {
-    if constexpr (std::is_copy_constructible_v<Closure>) {
-      const Closure& original = stored_in(const_cast<void*>(from));
-      construct(to, original);
-    }
-  }
 
   static constexpr behavior_operations operations(const interceptor_operations* layer = nullptr) {
     return {by_bytes ? nullptr : &relocate,
             !boxed && std::is_trivially_destructible_v<Closure> ? nullptr : &destroy,
-            std::is_copy_constructible_v<Closure> ? &clone : nullptr, layer};
+            is_clonable<Closure> ? &if_this_copy_fails_hold_the_value_in_a_unique_ptr<Closure>
+                                 : nullptr,
+            layer};
   }
 };
 
@@ -195,7 +209,7 @@ struct behavior_access;
 /// @cost             Captures up to 48 bytes are stored inside the behavior; larger ones in one
 ///                   pooled block.
 template <class Protocol>
-class behavior : public detail::behavior_base {
+class [[nodiscard]] behavior : public detail::behavior_base {
  public:
   /// Lets a handler that returns a behavior also return `behaviors::same` and the other outcomes.
   behavior(outcome made) noexcept : behavior_base(made) {}

@@ -37,6 +37,10 @@ struct setup_closure {
       closure_storage<setup_closure>::operations(&layer);
 };
 
+template <class Protocol, class Factory>
+inline constexpr bool is_clonable<setup_closure<Protocol, Factory>> =
+    std::is_copy_constructible_v<Factory> && has_copyable_fields<Factory>;
+
 // Adapts a member function of the state to a handler.
 template <class State, class Member, class Arguments = typename signature<Member>::arguments>
 struct member_handler;
@@ -71,7 +75,8 @@ namespace behaviors {
 
 /// Lists messages that a behavior drops on purpose; pass it to `receive` or `with_state` like a
 /// handler. Dropping a request fails its ask with `errc::no_reply`.
-template <message... Messages>
+template <class... Messages>
+  requires detail::all_messages<Messages...>
 inline constexpr detail::ignore_t<Messages...> ignore{};
 
 /// A handler for all messages without a handler of their own. It must be the last argument.
@@ -112,9 +117,11 @@ template <class Protocol, class... Handlers>
 ///
 /// @tparam State  May be move-only; then the behavior cannot be copied. Handlers can return a new
 ///                state only if `State` is move-assignable, or its move constructor does not throw.
+///                A class whose private members include a container of move-only elements must
+///                declare a move constructor, or else it seems copyable.
 template <class Protocol, class State, class... Handlers>
 [[nodiscard]] behavior<Protocol> with_state(State state, Handlers... handlers) {
-  if constexpr ((std::is_member_function_pointer_v<Handlers> || ...)) {
+  if constexpr (meta::any_of<std::is_member_function_pointer_v<Handlers>...>) {
     return behaviors::with_state<Protocol>(std::move(state),
                                            detail::as_handler<State>(handlers)...);
   } else if constexpr (detail::fits<Protocol, State, Handlers...>) {
@@ -138,6 +145,7 @@ template <class Protocol, class Factory>
   if constexpr (std::is_invocable_r_v<behavior<Protocol>, const Factory&,
                                       actor_context<Protocol>&>) {
     using closure = detail::setup_closure<Protocol, Factory>;
+    (void)&detail::if_this_copy_fails_hold_the_value_in_a_unique_ptr<closure>;  // see make_behavior
     return detail::behavior_access::make<Protocol, closure>(closure::operations,
                                                             std::move(factory));
   } else {

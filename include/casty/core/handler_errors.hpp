@@ -67,6 +67,16 @@ struct handler_must_name_its_message_not_auto : detail::diagnostic {
 };
 
 // diagnostic
+/// Diagnostic for a handler whose parameters cannot be determined.
+template <class Handler>
+struct handler_needs_one_signature : detail::diagnostic {
+  static_assert(detail::is_free_of<handler_needs_one_signature>,
+                "casty::behaviors: a handler is overloaded, is not callable, or has a misplaced "
+                "auto; pass one function for each message, with auto only for the context and "
+                "the state after it");
+};
+
+// diagnostic
 /// Diagnostic for a handler with an unsupported result type, or with none.
 template <class Message, class Result>
 struct handler_must_return_same_or_a_behavior : detail::diagnostic {

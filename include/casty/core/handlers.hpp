@@ -10,6 +10,7 @@
 #include "casty/core/handler_errors.hpp"  // IWYU pragma: export
 #include "casty/core/protocol.hpp"
 #include "casty/core/task.hpp"
+#include "casty/meta/call_probe.hpp"
 
 namespace casty {
 
@@ -36,6 +37,7 @@ struct otherwise_t {
 enum class defect : std::uint8_t {
   none,
   is_auto,
+  no_signature,
   is_mutable,
   by_reference,
   arguments,
@@ -171,44 +173,71 @@ struct shape_from<Protocol, State, Signature, meta::type_list<First, Second, Mes
   using state_parameter = Second;
 };
 
-struct auto_shape : shape<void, void, false, false, defect::is_auto> {};
+template <class Protocol, class State, class Function>
+using shape_of_function =
+    shape_from<Protocol, State, signature<Function>, typename signature<Function>::arguments>;
 
-// True if the handler takes `auto& ctx` first and a named message type last. This is checked before
-// the address of the call operator is taken, because that would instantiate the body of a handler
-// with an `auto` message.
-template <class Handler, class Context, class State, class List>
-inline constexpr bool leads_with_context = false;
-template <class Handler, class Context, class State, class... Messages>
-inline constexpr bool leads_with_context<Handler, Context, State, meta::type_list<Messages...>> =
-    (std::is_invocable_v<const Handler&, Context&, Messages> || ...) ||
-    (std::is_invocable_v<const Handler&, Context&, typename rules<State>::state&, Messages> || ...);
+template <defect Defect>
+using unknown_shape = shape<void, void, false, false, Defect>;
 
-// The type of the call operator of a handler with `auto& ctx`, and possibly `auto& state`.
-template <class Handler, class Context, class State>
-struct address_of {
-  using type = decltype(&Handler::template operator()<Context, typename rules<State>::state>);
+template <class State>
+struct auto_message_is_only_the_state {
+  template <class...>
+  [[deprecated("casty::behaviors: a handler with an auto message handles only the message that "
+               "has the type of the state; name that type")]]
+  static constexpr void warning() {}
 };
-template <class Handler, class Context, class State>
-  requires requires { &Handler::template operator()<Context>; }
-struct address_of<Handler, Context, State> {
-  using type = decltype(&Handler::template operator()<Context>);
-};
+
+template <class Handler, class... Leading>
+concept names_message_after = meta::takes_arguments<Handler, meta::any_argument, Leading...> &&
+                              !meta::ends_with_auto<Handler, Leading...>;
+
+// The shape of a handler whose call operator is a template or overloaded. Taking the address of the
+// operator instantiates its body, so that happens only if its first parameter is the context.
+template <class Protocol, class State, class Handler>
+consteval auto shape_of_generic() {
+  using context = typename context_of<Protocol, State>::type;
+  using state = typename rules<State>::state;
+  using other = meta::any_argument;
+  if constexpr (requires {
+                  requires names_message_after<Handler, context, state> ||
+                               names_message_after<Handler, context> ||
+                               names_message_after<Handler, context, other>;
+                }) {
+    if constexpr (requires { &Handler::template operator()<context>; }) {
+      return shape_of_function<Protocol, State, decltype(&Handler::template operator()<context>)>{};
+    } else if constexpr (requires { &Handler::template operator()<context, state>; }) {
+      return shape_of_function<Protocol, State,
+                               decltype(&Handler::template operator()<context, state>)>{};
+    } else {
+      return unknown_shape<defect::no_signature>{};
+    }
+  } else if constexpr (requires {
+                         requires accepts<Protocol, state>;
+                         requires meta::takes_arguments<Handler, state, context> ||
+                                      meta::takes_arguments<Handler, state, context, state>;
+                         &Handler::template operator()<context, state>;
+                       }) {
+    static_assert((detail::warn<auto_message_is_only_the_state<state>>(), true));
+    return shape_of_function<Protocol, State,
+                             decltype(&Handler::template operator()<context, state>)>{};
+  } else if constexpr (!meta::is_function_object<Handler> || names_message_after<Handler> ||
+                       names_message_after<Handler, other> ||
+                       names_message_after<Handler, other, other>) {
+    return unknown_shape<defect::no_signature>{};
+  } else {
+    return unknown_shape<defect::is_auto>{};
+  }
+}
 
 template <class Protocol, class State, class Handler>
 consteval auto shape_of() {
   if constexpr (std::is_pointer_v<Handler>) {
-    using from = signature<Handler>;
-    return shape_from<Protocol, State, from, typename from::arguments>{};
+    return shape_of_function<Protocol, State, Handler>{};
   } else if constexpr (requires { &Handler::operator(); }) {
-    using from = signature<decltype(&Handler::operator())>;
-    return shape_from<Protocol, State, from, typename from::arguments>{};
-  } else if constexpr (leads_with_context<Handler, typename context_of<Protocol, State>::type,
-                                          State, messages_of<Protocol>>) {
-    using context = typename context_of<Protocol, State>::type;
-    using from = signature<typename address_of<Handler, context, State>::type>;
-    return shape_from<Protocol, State, from, typename from::arguments>{};
+    return shape_of_function<Protocol, State, decltype(&Handler::operator())>{};
   } else {
-    return auto_shape{};
+    return detail::shape_of_generic<Protocol, State, Handler>();
   }
 }
 
@@ -256,6 +285,7 @@ struct plan {
   static constexpr int several = -2;
   int handler_of[Size == 0 ? 1 : Size];
   bool fits = true;
+  unsigned rests = 0;  // the number of `behaviors::otherwise`
 };
 
 template <class List, unsigned Size, class... Messages>
@@ -280,10 +310,18 @@ consteval auto make_plan() {
   }
   int handler = 0;
   int rest = plan<list::size>::nobody;
-  ((rest = described<Protocol, State, Handlers>::rest ? handler : rest,
-    detail::claim<list>(made, handler++,
-                        typename described<Protocol, State, Handlers>::messages{})),
-   ...);
+  // An array instead of a fold, which clang limits to 256 operands.
+  const bool is_rest[] = {
+      (detail::claim<list>(made, handler++,
+                           typename described<Protocol, State, Handlers>::messages{}),
+       described<Protocol, State, Handlers>::rest)...,
+      false};
+  for (int each = 0; each < handler; ++each) {
+    if (is_rest[each]) {
+      rest = each;
+      ++made.rests;
+    }
+  }
   for (unsigned each = 0; each < list::size; ++each) {
     int& entry = made.handler_of[each];
     entry = entry == plan<list::size>::nobody ? rest : entry;
@@ -297,11 +335,10 @@ inline constexpr auto plan_of = detail::make_plan<Protocol, State, Handlers...>(
 
 template <class Protocol, class State, class... Handlers>
 inline constexpr bool without_flaw =
-    ((described<Protocol, State, Handlers>::flaw == defect::none) && ...);
+    meta::all_of<(described<Protocol, State, Handlers>::flaw == defect::none)...>;
 
 template <class Protocol, class State, class... Handlers>
-inline constexpr bool several_rests =
-    (0U + ... + unsigned{described<Protocol, State, Handlers>::rest}) > 1;
+inline constexpr bool several_rests = plan_of<Protocol, State, Handlers...>.rests > 1;
 
 }  // namespace detail
 

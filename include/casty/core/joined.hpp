@@ -3,6 +3,8 @@
 /// this one, because Hana's algorithms take time to compile.
 #pragma once
 
+#include <type_traits>
+
 #include <boost/hana/append.hpp>
 #include <boost/hana/contains.hpp>
 #include <boost/hana/flatten.hpp>
@@ -23,13 +25,15 @@ template <class... Messages>
   return boost::hana::tuple_t<Messages...>;
 }
 
-struct add_if_new {
-  template <class Known, class Next>
-  [[nodiscard]] constexpr auto operator()(Known known, Next next) const noexcept {
-    return boost::hana::if_(boost::hana::contains(known, next), known,
-                            boost::hana::append(known, next));
-  }
-};
+// The lists are merged without Hana, whose `flatten`, `contains` and `append` would instantiate
+// templates for each pair of messages.
+template <class... Lists>
+struct merged_protocol : applied<protocol, meta::merge<Lists...>> {};
+
+template <class... Messages>
+struct distinct_protocol
+    : std::conditional_t<all_distinct<true, Messages...>, std::type_identity<protocol<Messages...>>,
+                         merged_protocol<meta::type_list<Messages>...>> {};
 
 }  // namespace detail
 
@@ -45,14 +49,13 @@ inline constexpr auto message_types = detail::as_types(messages_of<Protocol>{});
 /// message that the tuple repeats keeps its first place.
 template <class Types>
 using protocol_of = typename decltype(boost::hana::unpack(
-    boost::hana::fold_left(Types{}, boost::hana::tuple<>{}, detail::add_if_new{}),
-    boost::hana::template_<protocol>))::type;
+    Types{}, boost::hana::metafunction<detail::distinct_protocol>))::type;
 
 /// A protocol with all messages of its parts, each one once. A part is a protocol or a message:
 ///
 ///     struct Order : casty::joined<Payments, Shipping, Expire> {};
 template <class... Parts>
-using joined =
-    protocol_of<decltype(boost::hana::flatten(boost::hana::make_tuple(message_types<Parts>...)))>;
+using joined = typename decltype(boost::hana::metafunction<detail::merged_protocol>(
+    boost::hana::type_c<messages_of<Parts>>...))::type;
 
 }  // namespace casty

@@ -2,6 +2,7 @@
 /// Protocols: a protocol is a type that lists the messages an actor accepts.
 #pragma once
 
+#include <cstddef>
 #include <type_traits>
 
 #include "casty/core/deprecated.hpp"
@@ -49,48 +50,32 @@ struct protocol_holds_what_is_no_message : detail::diagnostic {
                 "not const, references, pointers or arrays");
 };
 
+// diagnostic
+/// Diagnostic for handlers of a protocol whose definition the source file lacks.
+template <class Protocol>
+struct protocol_is_only_declared : detail::diagnostic {
+  static_assert(detail::is_free_of<protocol_is_only_declared>,
+                "casty::protocol: the protocol is only declared, so its messages are unknown; "
+                "include its definition");
+};
+
 namespace detail {
 
 struct legal_protocol {};
 
-template <class List, class Type, bool Add>
-struct append_if {
-  using type = List;
+template <template <class...> class Template, class List>
+struct applied;
+template <template <class...> class Template, class... Types>
+struct applied<Template, meta::type_list<Types...>> {
+  using type = Template<Types...>;
 };
 
-template <class... Types, class Type>
-struct append_if<meta::type_list<Types...>, Type, true> {
-  using type = meta::type_list<Types..., Type>;
-};
-
-// Collects the invalid types; instantiated only for an invalid protocol.
-template <template <class...> class Diagnostic, class Found, class... Rest>
-struct accuse_no_messages;
-
-template <template <class...> class Diagnostic, class... Found>
-struct accuse_no_messages<Diagnostic, meta::type_list<Found...>> {
-  using type = Diagnostic<Found...>;
-};
-
-template <template <class...> class Diagnostic, class Found, class First, class... Rest>
-struct accuse_no_messages<Diagnostic, Found, First, Rest...>
-    : accuse_no_messages<Diagnostic, typename append_if<Found, First, !message<First>>::type,
-                         Rest...> {};
-
-template <class Found, class... Rest>
-struct accuse_repeated;
-
-template <class... Found>
-struct accuse_repeated<meta::type_list<Found...>> {
-  using type = protocol_repeats<Found...>;
-};
-
-template <class... Found, class First, class... Rest>
-struct accuse_repeated<meta::type_list<Found...>, First, Rest...>
-    : accuse_repeated<typename append_if<meta::type_list<Found...>, First,
-                                         (std::is_same_v<First, Rest> || ...) &&
-                                             !(std::is_same_v<First, Found> || ...)>::type,
-                      Rest...> {};
+// `List` is one parameter, so that the compiler does not build it again for each message.
+template <class List, class Wanted>
+inline constexpr bool contains_all = false;
+template <class List, class... Messages>
+inline constexpr bool contains_all<List, meta::type_list<Messages...>> =
+    meta::all_of<meta::contains<List, Messages>...>;
 
 // `used` instantiates the function with its class, which gives the warning.
 template <class... Messages>
@@ -100,20 +85,24 @@ struct nesting_protocol : legal_protocol {
 
 template <bool HoldsMessages, bool Distinct, class... Messages>
 struct checked_protocol {
-  using type = std::conditional_t<(__is_base_of(legal_protocol, Messages) || ...),
+  using type = std::conditional_t<meta::any_of<__is_base_of(legal_protocol, Messages)...>,
                                   nesting_protocol<Messages...>, legal_protocol>;
 };
 
 template <bool Distinct, class... Messages>
 struct checked_protocol<false, Distinct, Messages...>
-    : accuse_no_messages<protocol_holds_what_is_no_message, meta::type_list<>, Messages...> {};
+    : applied<protocol_holds_what_is_no_message,
+              meta::concat<meta::list_if<!message<Messages>, Messages>...>> {};
 
 template <class... Messages>
-struct checked_protocol<true, false, Messages...>
-    : accuse_repeated<meta::type_list<>, Messages...> {};
+struct checked_protocol<true, false, Messages...> {
+  using list = meta::type_list<Messages...>;
+  using repeated = meta::merge<meta::list_if<!meta::contains<list, Messages>, Messages>...>;
+  using type = typename applied<protocol_repeats, repeated>::type;
+};
 
 template <class... Messages>
-inline constexpr bool all_messages = (message<Messages> && ...);
+inline constexpr bool all_messages = meta::all_of<message<Messages>...>;
 
 // Evaluated only if all types are valid messages, because the set cannot contain references.
 template <bool AllMessages, class... Messages>
@@ -121,7 +110,7 @@ inline constexpr bool all_distinct = false;
 
 template <class... Messages>
 inline constexpr bool all_distinct<true, Messages...> =
-    (meta::contains<meta::type_list<Messages...>, Messages> && ...);
+    contains_all<meta::type_list<Messages...>, meta::type_list<Messages...>>;
 
 }  // namespace detail
 
@@ -141,49 +130,79 @@ namespace detail {
 template <class... Messages>
 meta::type_list<Messages...> listed(const volatile protocol<Messages...>*);
 
-template <class Protocol>
+template <class Protocol, std::size_t Bytes>
 struct protocol_messages {
   using type = meta::type_list<Protocol>;
 };
 
-// `sizeof` rejects a tag type that is only declared. Without it, an incomplete protocol would
-// silently be treated as a single message.
-template <class Protocol>
-  requires std::is_class_v<Protocol> && (sizeof(Protocol) > 0) &&
-           requires(const Protocol* tag) { detail::listed(tag); }
-struct protocol_messages<Protocol> {
+template <class Protocol, std::size_t Bytes>
+  requires std::is_class_v<Protocol> && requires(const Protocol* tag) { detail::listed(tag); }
+struct protocol_messages<Protocol, Bytes> {
   using type = decltype(detail::listed(static_cast<const Protocol*>(nullptr)));
 };
 
 }  // namespace detail
 
 /// The messages of `Protocol` as a `meta::type_list`. `Protocol` is a `protocol<...>` or a type
-/// derived from one. Any other type is a protocol that contains only itself.
+/// derived from one. Any other type is a protocol that contains only itself. For a type that is
+/// only declared, this is a substitution failure.
 template <class Protocol>
-using messages_of = typename detail::protocol_messages<Protocol>::type;
+using messages_of =
+    typename detail::protocol_messages<Protocol, sizeof(Protocol)>::type;  // needs its definition
+
+namespace detail {
+
+// The type of a template parameter that removes a conversion from overload resolution while one of
+// its protocols is only declared. A constraint cannot do this: compilers remember its result, and
+// would still refuse the conversion after the definition.
+template <class First, class Second = First>
+using if_defined = std::enable_if_t<(sizeof(First) + sizeof(Second) > 0), int>;
+// The same, but `Protocol` needs no definition if it is `Message` itself.
+template <class Protocol, class Message>
+using if_defined_or = if_defined<std::conditional_t<__is_same(Protocol, Message), int, Protocol>>;
+
+template <class... Types>
+struct inspect_declared_protocol {
+  template <class...>
+  [[deprecated("casty::protocol: a protocol is only declared where its messages are checked; "
+               "include its definition before this use")]]
+  static constexpr void warning() {}
+};
+
+// Without a definition, a protocol is only known to match itself.
+template <class First, class Second>
+consteval bool match_declared() {
+  if constexpr (!std::is_same_v<First, Second>) {
+    detail::warn<inspect_declared_protocol<First, Second>>();
+  }
+  return std::is_same_v<First, Second>;
+}
+
+template <class Protocol, class Message, class = int>
+inline constexpr bool has_message = detail::match_declared<Protocol, Message>();
+template <class Protocol, class Message>
+inline constexpr bool has_message<Protocol, Message, if_defined<Protocol>> =
+    meta::contains<messages_of<Protocol>, Message>;
+
+template <class Whole, class Part, class = int>
+inline constexpr bool accepts_all = detail::match_declared<Whole, Part>();
+template <class Whole, class Part>
+inline constexpr bool accepts_all<Whole, Part, if_defined<Whole, Part>> =
+    contains_all<messages_of<Whole>, messages_of<Part>>;
+
+}  // namespace detail
 
 /// True if `Protocol` contains exactly the type `Message`, without conversions.
 template <class Protocol, class Message>
-concept accepts = meta::contains<messages_of<Protocol>, Message>;
+concept accepts = detail::has_message<Protocol, Message>;
 
 /// The same as `accepts`, with the message first.
 template <class Message, class Protocol>
 concept accepted_by = accepts<Protocol, Message>;
 
-namespace detail {
-
-template <class From, class List>
-inline constexpr bool accepts_all = false;
-
-template <class From, class... Messages>
-inline constexpr bool accepts_all<From, meta::type_list<Messages...>> =
-    (accepts<From, Messages> && ...);
-
-}  // namespace detail
-
 /// True if `Whole` accepts every message of `Part`. An `actor_ref<Whole>` then converts to an
 /// `actor_ref<Part>`.
 template <class Part, class Whole>
-concept part_of = detail::accepts_all<Whole, messages_of<Part>>;
+concept part_of = detail::accepts_all<Whole, Part>;
 
 }  // namespace casty

@@ -63,7 +63,63 @@ struct join_two<type_list<Firsts...>, type_list<Seconds...>> {
   using type = type_list<Firsts..., Seconds...>;
 };
 
+template <class... Lists>
+struct concatenation {
+  using type = type_list<>;
+};
+template <class List>
+struct concatenation<List> {
+  using type = List;
+};
+template <class... A, class... B, class... Rest>
+struct concatenation<type_list<A...>, type_list<B...>, Rest...> {
+  using type = typename concatenation<type_list<A..., B...>, Rest...>::type;
+};
+// Eight lists in one step keep the recursion shallow.
+template <class... A, class... B, class... C, class... D, class... E, class... F, class... G,
+          class... H, class... Rest>
+struct concatenation<type_list<A...>, type_list<B...>, type_list<C...>, type_list<D...>,
+                     type_list<E...>, type_list<F...>, type_list<G...>, type_list<H...>, Rest...> {
+  using type = typename concatenation<type_list<A..., B..., C..., D..., E..., F..., G..., H...>,
+                                      Rest...>::type;
+};
+
+template <bool IsListed>
+struct listing {
+  template <class Type>
+  using type = type_list<Type>;
+};
+template <>
+struct listing<false> {
+  template <class Type>
+  using type = type_list<>;
+};
+
+template <bool... Conditions>
+struct conditions;
+
 }  // namespace detail
+
+/// The same as `(Conditions && ...)`. clang refuses a fold with more than 256 operands.
+template <bool... Conditions>
+inline constexpr bool all_of =
+    __is_same(detail::conditions<true, Conditions...>, detail::conditions<Conditions..., true>);
+
+/// The same as `(Conditions || ...)`, for any number of operands.
+template <bool... Conditions>
+inline constexpr bool any_of =
+    !__is_same(detail::conditions<false, Conditions...>, detail::conditions<Conditions..., false>);
+
+/// The position of the first condition that holds, or their number if none does.
+template <bool... Conditions>
+consteval unsigned first_true() {
+  const bool holds[] = {Conditions..., true};
+  unsigned position = 0;
+  while (!holds[position]) {
+    ++position;
+  }
+  return position;
+}
 
 /// True if `List` contains `Type` exactly once. A type that is listed twice gives false, because a
 /// protocol must not repeat messages.
@@ -86,5 +142,41 @@ using at = typename decltype(detail::get<Position>(detail::index_of_list<List>))
 /// The types of `First`, followed by those of `Second`.
 template <class First, class Second>
 using join = typename detail::join_two<First, Second>::type;
+
+/// The types of all `Lists`, in order.
+template <class... Lists>
+using concat = typename detail::concatenation<Lists...>::type;
+
+/// A list of `Type` alone, or an empty list. Together with `concat`, it filters a pack.
+template <bool IsListed, class Type>
+using list_if = typename detail::listing<IsListed>::template type<Type>;
+
+namespace detail {
+
+template <class Known, class More>
+struct with_new_types;
+template <class Known, class... More>
+struct with_new_types<Known, type_list<More...>>
+    : concatenation<Known, list_if<!__is_base_of(boost::hana::basic_type<More>,
+                                                 typename indexed<Known>::type),
+                                   More>...> {};
+
+// Merges halves, so that each type is looked up only once on each level.
+template <class Lists, unsigned First, unsigned Count>
+struct merged
+    : with_new_types<typename merged<Lists, First, Count / 2>::type,
+                     typename merged<Lists, First + Count / 2, Count - Count / 2>::type> {};
+template <class Lists, unsigned First>
+struct merged<Lists, First, 1> {
+  using type = at<Lists, First>;
+};
+template <class Lists, unsigned First>
+struct merged<Lists, First, 0> : concatenation<> {};
+
+}  // namespace detail
+
+/// The types of all `Lists`, each one at its first place. No list may itself repeat a type.
+template <class... Lists>
+using merge = typename detail::merged<type_list<Lists...>, 0, sizeof...(Lists)>::type;
 
 }  // namespace casty::meta

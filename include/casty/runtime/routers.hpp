@@ -80,13 +80,23 @@ constexpr auto lay_out_router() {
 template <unsigned Messages>
 inline constexpr auto router_table = detail::lay_out_router<Messages>();
 
+// The table for a protocol that is only declared. It has an entry for each possible tag.
+inline constexpr unsigned routed_messages_max = UINT16_MAX;
+[[nodiscard]] const behavior_operations* widest_router_table() noexcept;
+
 struct routing_access {
   template <class Protocol>
   [[nodiscard]] static routing_plan plan(const routing_strategy<Protocol>& strategy,
                                          const routing_broadcast<Protocol>& routing) {
-    constexpr unsigned messages = messages_of<Protocol>::size;
-    return {&router_table<messages>.operations, messages, strategy.kind_, strategy.key_,
-            routing.copies_};
+    // Source files may take different branches. The linker keeps one, and either is right.
+    if constexpr (requires { sizeof(Protocol); }) {
+      constexpr unsigned messages = messages_of<Protocol>::size;
+      return {&router_table<messages>.operations, messages, strategy.kind_, strategy.key_,
+              routing.copies_};
+    } else {
+      return {detail::widest_router_table(), routed_messages_max, strategy.kind_, strategy.key_,
+              routing.copies_};
+    }
   }
 };
 

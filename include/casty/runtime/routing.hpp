@@ -13,6 +13,7 @@
 #include "casty/core/detail/shared_function.hpp"
 #include "casty/core/protocol.hpp"
 #include "casty/core/request.hpp"
+#include "casty/meta/copyable.hpp"
 #include "casty/runtime/timers.hpp"
 
 namespace casty {
@@ -53,7 +54,8 @@ template <class... Keys>
 }
 
 /// Sends copies of these messages to all routees: `.broadcast = routing::broadcast<Refresh>`.
-template <message... Messages>
+template <class... Messages>
+  requires detail::all_messages<Messages...>
 inline constexpr broadcast_t<Messages...> broadcast{};
 
 }  // namespace routing
@@ -110,12 +112,13 @@ template <class Result>
 inline constexpr bool is_routing_key = std::is_integral_v<Result> || std::is_enum_v<Result> ||
                                        std::is_convertible_v<Result, std::string_view>;
 
+template <class Key, class Message>
+concept takes_message = requires(const Key& key, const Message& message) { key(message); };
+
 // The position of the first of `Keys` that accepts the message, or their number if there is none.
 template <class Message, class... Keys>
 consteval unsigned key_for() {
-  unsigned position = 0;
-  (void)((std::is_invocable_v<const Keys&, const Message&> || (++position, false)) || ...);
-  return position;
+  return meta::first_true<takes_message<Keys, Message>...>();
 }
 
 template <class Message, class... Keys>
@@ -147,9 +150,6 @@ void explain_routing(meta::type_list<Messages...>) {
   Diagnostic<Protocol, Messages...>::see();
 }
 
-template <bool Listed, class Type>
-using listed_if = std::conditional_t<Listed, meta::type_list<Type>, meta::type_list<>>;
-
 template <class List, class... Keys>
 struct hasher;
 
@@ -169,11 +169,10 @@ struct hasher<meta::type_list<Messages...>, Keys...> {
 template <class Protocol, class... Keys, class... Messages>
 [[nodiscard]] key_function make_key_function(const routing::consistent_hash_t<Keys...>& routing,
                                              meta::type_list<Messages...>) {
-  if constexpr ((detail::has_key<Messages, Keys...>() && ...)) {
+  if constexpr (meta::all_of<detail::has_key<Messages, Keys...>()...>) {
     return key_function(hasher<meta::type_list<Messages...>, Keys...>{routing.keys});
   } else {
-    using lacking = typename join_all<meta::type_list<>,
-                                      listed_if<!has_key<Messages, Keys...>(), Messages>...>::type;
+    using lacking = meta::concat<meta::list_if<!detail::has_key<Messages, Keys...>(), Messages>...>;
     detail::explain_routing<consistent_hash_lacks_a_key_for, Protocol>(lacking{});
     return {};
   }
@@ -195,15 +194,15 @@ inline constexpr copy_function
     copies_of<Wanted, meta::type_list<Messages...>>[sizeof...(Messages) + 1] = {
         detail::copy_of<Messages, meta::contains<Wanted, Messages>>()...};
 
+template <class Protocol, class Message>
+concept can_broadcast = accepts<Protocol, Message> && meta::is_copyable<Message>;
+
 template <class Protocol, class... Messages>
 [[nodiscard]] const copy_function* make_copies(routing::broadcast_t<Messages...>) {
-  if constexpr (((accepts<Protocol, Messages> && std::is_copy_constructible_v<Messages>) && ...)) {
+  if constexpr (meta::all_of<can_broadcast<Protocol, Messages>...>) {
     return copies_of<meta::type_list<Messages...>, messages_of<Protocol>>;
   } else {
-    using wrong =
-        typename join_all<meta::type_list<>, listed_if<!accepts<Protocol, Messages> ||
-                                                           !std::is_copy_constructible_v<Messages>,
-                                                       Messages>...>::type;
+    using wrong = meta::concat<meta::list_if<!can_broadcast<Protocol, Messages>, Messages>...>;
     detail::explain_routing<broadcast_needs_copyable_messages_of, Protocol>(wrong{});
     return nullptr;
   }

@@ -354,6 +354,18 @@ constexpr behavior_operations pool_plan::operations =
 constexpr behavior_operations group_plan::operations =
     closure_storage<group_plan>::operations(&group_hooks);
 
+const behavior_operations* widest_router_table() noexcept {
+  // Filled at its first use, so that other programs pay neither memory nor relocations for it.
+  static behavior_table<routed_messages_max + 1> table{};
+  static const behavior_operations* const filled = [] {
+    table.operations = router_table<0>.operations;
+    std::ranges::fill(table.handlers, &route);
+    table.handlers[routed_messages_max] = &lose_routee;
+    return &table.operations;
+  }();
+  return filled;
+}
+
 void check_pool(unsigned size, const behavior_base* routee) {
   if (size == 0) {
     throw error(errc::bad_argument, "a pool needs at least one routee");

@@ -12,6 +12,7 @@
 #include <new>
 #include <utility>
 
+#include "casty/core/detail/context_place.hpp"
 #include "core/fork_locks.hpp"
 #include "runtime/memory/aligned_mmap.hpp"
 #include "runtime/memory/sanitizers.hpp"
@@ -23,8 +24,8 @@ namespace casty::detail {
 
 namespace {
 
-constexpr std::size_t chunk_bytes = 256 * 1024;  // also its alignment
-constexpr unsigned chunk_bits = 12;              // a chunk uses at most 2^12 cell numbers
+constexpr std::size_t chunk_bytes = cell_chunk_bytes;
+constexpr unsigned chunk_bits = 12;  // a chunk uses at most 2^12 cell numbers
 constexpr std::size_t chunks_max = 1U << (32 - chunk_bits);
 
 using cell_group = mapped_group<chunk_bytes / sizeof(cell)>;
@@ -38,7 +39,8 @@ struct chunk {
   [[nodiscard]] cell* first() noexcept { return reinterpret_cast<cell*>(this + 1); }
 };
 
-constexpr std::size_t chunk_cells = (chunk_bytes - sizeof(chunk)) / sizeof(cell);
+constexpr std::size_t chunk_cells = (contexts_offset - sizeof(chunk)) / sizeof(cell);
+static_assert(sizeof(cell) == cell_bytes);
 static_assert(chunk_cells < (1U << chunk_bits));
 
 // Written under the lock. A thread that has a cell's number may read the entry of its chunk.

@@ -7,7 +7,9 @@
 #include <utility>
 
 #include "casty/core/deprecated.hpp"
+#include "casty/core/detail/context_place.hpp"
 #include "casty/core/handlers.hpp"
+#include "casty/meta/copyable.hpp"
 
 namespace casty::detail {
 
@@ -50,6 +52,16 @@ struct closure {
   [[no_unique_address]] State state;
   [[no_unique_address]] handlers held;
 };
+
+// Only an aggregate is inspected, so that a lambda costs no compile time.
+template <class Function>
+concept has_copyable_fields = !__is_aggregate(Function) || meta::is_copyable<Function>;
+
+template <class State, class... Handlers>
+  requires(!__is_trivially_copyable(closure<State, Handlers...>))
+inline constexpr bool is_clonable<closure<State, Handlers...>> =
+    std::is_copy_constructible_v<closure<State, Handlers...>> &&
+    meta::all_of<meta::is_copyable<State>, has_copyable_fields<Handlers>...>;
 
 // The parts of the whole closure that serving one message needs. They are behind pointers so that
 // the functions which serve a message are templates over one handler instead of all N handlers.
@@ -132,13 +144,23 @@ struct settlement {
   }
 };
 
-// Returns the context for a handler. A coroutine may outlive the call, so it gets a context that
-// lives as long as the actor.
+// Returns the context for a handler. A coroutine may outlive the call, and a returned behavior or
+// state may keep a reference to the context. Such handlers get one that lives as long as the actor.
 template <class Protocol, class Result>
 [[gnu::always_inline]] inline actor_context<Protocol>& context_for(const served& now,
                                                                    actor_context<Protocol>& local) {
   if constexpr (is_task<Result>) {
     return *::new (stable_context(now.self)) actor_context<Protocol>(now.self);
+  } else if constexpr (!std::is_scalar_v<Result> || std::is_pointer_v<Result>) {
+    static_assert(sizeof(actor_context<Protocol>) == sizeof(cell*));
+    // Written only once, because actors of other workers may share the cache line.
+    void* const place = detail::context_place(now.self);
+    cell* known = nullptr;
+    __builtin_memcpy(&known, place, sizeof(cell*));
+    if (known != now.self) [[unlikely]] {
+      ::new (place) actor_context<Protocol>(now.self);
+    }
+    return *__builtin_launder(static_cast<actor_context<Protocol>*>(place));
   } else {
     return local;
   }
@@ -236,7 +258,7 @@ struct server {
   }
   // The functions for coroutines are compiled only if one of the handlers is a coroutine.
   static consteval closure_access<Protocol> all_of() {
-    if constexpr ((awaits<described<Protocol, State, Handlers>> || ...)) {
+    if constexpr (meta::any_of<awaits<described<Protocol, State, Handlers>>...>) {
       return {&adopt, {&done, &conclude, &destroy}};
     } else {
       return {&adopt, {}};
@@ -274,6 +296,8 @@ template <class Protocol, class State, class... Handlers>
                                                                           Handlers&... handlers) {
   using closure_type = closure<State, Handlers...>;
   using handlers_type = typename closure_type::handlers;
+  // Instantiated from here, because compilers omit the middle of a long chain of instantiations.
+  (void)&if_this_copy_fails_hold_the_value_in_a_unique_ptr<closure_type>;
   return behavior_access::make<Protocol, closure_type>(
       table_of<Protocol, State, Handlers...>.operations, static_cast<State&&>(state),
       handlers_type{{static_cast<Handlers&&>(handlers)}...});

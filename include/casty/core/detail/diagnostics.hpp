@@ -23,11 +23,14 @@ inline constexpr bool is_command_context = false;
 template <class Protocol>
 inline constexpr bool is_command_context<command_context<Protocol>&> = true;
 
-template <class Protocol, class State, class Shape>
+template <class Protocol, class State, class Handler,
+          class Shape = typename described<Protocol, State, Handler>::shape>
 consteval auto flaw_of() {
   using message = typename Shape::message;
   if constexpr (Shape::flaw == defect::is_auto) {
     return complaint<handler_must_name_its_message_not_auto, Protocol>{};
+  } else if constexpr (Shape::flaw == defect::no_signature) {
+    return complaint<handler_needs_one_signature, Handler>{};
   } else if constexpr (Shape::flaw == defect::is_mutable) {
     return complaint<handler_has_mutable_captures_use_with_state, message>{};
   } else if constexpr (Shape::flaw == defect::by_reference) {
@@ -46,40 +49,30 @@ consteval auto flaw_of() {
   }
 }
 
-template <bool Add, class Problem, class... Problems>
-consteval auto add_problem(meta::type_list<Problems...>) {
-  if constexpr (Add) {
-    return meta::type_list<Problems..., Problem>{};
-  } else {
-    return meta::type_list<Problems...>{};
-  }
+template <class... Lists>
+struct join_all {
+  using type = meta::concat<Lists...>;
+};
+
+// The problem of a message with this entry in the plan, if it has one.
+template <int Handler, class Message>
+using problem_of =
+    meta::list_if<(Handler < 0),
+                  std::conditional_t<Handler == plan<0>::nobody, no_handler_for<Message>,
+                                     more_than_one_handler_for<Message>>>;
+
+// The messages of the protocol without a handler, or with more than one.
+template <const auto& Plan, class... Messages, unsigned... Positions>
+consteval auto unserved(meta::type_list<Messages...>,
+                        std::integer_sequence<unsigned, Positions...>) {
+  return meta::concat<problem_of<Plan.handler_of[Positions], Messages>...>{};
 }
 
-// Adds the messages of the protocol without a handler, or with more than one.
-template <class Plan, unsigned Position = 0, class Problems>
-consteval auto unserved(Problems problems, meta::type_list<>) {
-  return problems;
-}
-template <class Plan, unsigned Position = 0, class Problems, class First, class... Rest>
-consteval auto unserved(Problems problems, meta::type_list<First, Rest...>) {
-  constexpr int handler = Plan::value.handler_of[Position];
-  auto item = detail::add_problem < handler == Plan::nobody, no_handler_for < First >> (problems);
-  auto both = detail::add_problem < handler == Plan::several,
-       more_than_one_handler_for < First >> (item);
-  return detail::unserved<Plan, Position + 1>(both, meta::type_list<Rest...>{});
-}
-
-// Adds the messages that have a handler but are not in the protocol.
-template <class List, class Problems>
-consteval auto foreign(Problems problems, meta::type_list<>) {
-  return problems;
-}
-template <class List, class Problems, class First, class... Rest>
-consteval auto foreign(Problems problems, meta::type_list<First, Rest...>) {
-  constexpr bool lacks = !meta::contains<List, First>;
-  return detail::foreign<List>(
-      detail::add_problem<lacks, handler_outside_the_protocol_for<First>>(problems),
-      meta::type_list<Rest...>{});
+// The messages that have a handler but are not in the protocol.
+template <class List, class... Messages>
+consteval auto foreign(meta::type_list<Messages...>) {
+  return meta::concat<meta::list_if<!meta::contains<List, Messages>,
+                                    handler_outside_the_protocol_for<Messages>>...>{};
 }
 
 template <class Protocol, class... Problems>
@@ -87,51 +80,37 @@ consteval auto misfit(meta::type_list<Problems...>) {
   return complaint<handlers_do_not_fit, Protocol, Problems...>{};
 }
 
-template <class Lists, class... More>
-struct join_all {
-  using type = Lists;
-};
-template <class First, class Second, class... More>
-struct join_all<First, Second, More...> : join_all<meta::join<First, Second>, More...> {};
-
-template <class Protocol, class State, class... Handlers>
-struct plan_holder {
-  static constexpr auto value = plan_of<Protocol, State, Handlers...>;
-  static constexpr int nobody = decltype(value)::nobody;
-  static constexpr int several = decltype(value)::several;
-};
-
 // Returns the first handler that is invalid by itself. If there is none, returns the mismatches
 // between handlers and protocol.
 template <class Protocol, class State, class... Handlers>
-consteval auto first_flaw(meta::type_list<Handlers...>, meta::type_list<>) {
-  using list = messages_of<Protocol>;
-  using claims =
-      typename join_all<meta::type_list<>,
-                        typename described<Protocol, State, Handlers>::messages...>::type;
-  constexpr auto all_defects =
-      detail::unserved<plan_holder<Protocol, State, Handlers...>>(meta::type_list<>{}, list{});
-  constexpr auto problems = detail::foreign<list>(all_defects, claims{});
-  constexpr bool twice = several_rests<Protocol, State, Handlers...>;
-  return detail::misfit<Protocol>(detail::add_problem<twice, more_than_one_otherwise>(problems));
-}
-template <class Protocol, class State, class All, class First, class... Rest>
-consteval auto first_flaw(All messages, meta::type_list<First, Rest...>) {
-  if constexpr (described<Protocol, State, First>::flaw != defect::none) {
-    return detail::flaw_of<Protocol, State, typename described<Protocol, State, First>::shape>();
+consteval auto first_flaw() {
+  if constexpr (!requires { sizeof(Protocol); }) {
+    return complaint<protocol_is_only_declared, Protocol>{};
+  } else if constexpr (!without_flaw<Protocol, State, Handlers...>) {
+    constexpr unsigned position =
+        meta::first_true<(described<Protocol, State, Handlers>::flaw != defect::none)...>();
+    return detail::flaw_of<Protocol, State, meta::at<meta::type_list<Handlers...>, position>>();
   } else {
-    return detail::first_flaw<Protocol, State>(messages, meta::type_list<Rest...>{});
+    using list = messages_of<Protocol>;
+    using claims = meta::concat<typename described<Protocol, State, Handlers>::messages...>;
+    using of_messages = decltype(detail::unserved<plan_of<Protocol, State, Handlers...>>(
+        list{}, std::make_integer_sequence<unsigned, list::size>{}));
+    using of_handlers = decltype(detail::foreign<list>(claims{}));
+    using of_rests =
+        meta::list_if<several_rests<Protocol, State, Handlers...>, more_than_one_otherwise>;
+    return detail::misfit<Protocol>(meta::concat<of_messages, of_handlers, of_rests>{});
   }
 }
 
 template <class Protocol, class State, class... Handlers>
-using complaint_of = decltype(detail::first_flaw<Protocol, State>(meta::type_list<Handlers...>{},
-                                                                  meta::type_list<Handlers...>{}));
+using complaint_of = decltype(detail::first_flaw<Protocol, State, Handlers...>());
 
 // True if `behaviors::receive` and `with_state` accept the handlers.
 template <class Protocol, class State, class... Handlers>
 consteval bool judge() {
-  if constexpr (without_flaw<Protocol, State, Handlers...>) {
+  if constexpr (!requires { sizeof(Protocol); }) {
+    return false;
+  } else if constexpr (without_flaw<Protocol, State, Handlers...>) {
     return plan_of<Protocol, State, Handlers...>.fits &&
            !several_rests<Protocol, State, Handlers...>;
   } else {

@@ -69,7 +69,7 @@ struct served_by<Protocol, Tag, meta::type_list<Handlers...>> {
   template <class Message>
   using handler = meta::at<meta::type_list<Handlers...>, position<Message>>;
   static constexpr bool has_command_context =
-      (takes_command_context<Protocol, Tag, Handlers> || ...);
+      meta::any_of<takes_command_context<Protocol, Tag, Handlers>...>;
 };
 
 template <class Tag, class Protocol, class State, class Message, class... Ignored>

@@ -7,6 +7,7 @@
 #include <concepts>
 
 #include "casty/core/request.hpp"
+#include "casty/meta/copyable.hpp"
 #include "casty/meta/fields.hpp"
 #include "casty/persistence/detail/request_records.hpp"
 #include "casty/wire/codec.hpp"
@@ -16,7 +17,7 @@ namespace casty::detail {
 // A request is copied for each attempt, with another reply_to.
 template <class Message>
 inline constexpr bool can_be_copied =
-    std::copy_constructible<Message> && wire::derived_layout<Message>;
+    std::copy_constructible<Message> && meta::is_copyable<Message> && wire::derived_layout<Message>;
 /// True if an entity can apply a request exactly once.
 template <class Message>
 inline constexpr bool can_be_repeated = false;
