@@ -8,6 +8,7 @@
 #include "observe/json_text.hpp"
 #include "runtime/actor/journal_times.hpp"
 #include "runtime/messaging/ask.hpp"
+#include "runtime/messaging/foreign_waits.hpp"
 
 namespace casty::observe {
 
@@ -102,7 +103,9 @@ std::optional<double> seconds_waited(detail::worker& worker, const cell& actor) 
   const detail::rare_data& rare = *actor.rare;
   const detail::ask_state* const ask = rare.awaited;
   std::int64_t began = std::int64_t{rare.journal.began_us} * 1000;
-  if (!rare.journal.is_open) {
+  if (const std::optional<std::int64_t> start = detail::start_of_foreign_wait(ask)) {
+    began = *start;
+  } else if (!rare.journal.is_open) {
     if (ask == nullptr || !(ask->of_thread || (ask->has_timeout && ask->home == worker.inbox))) {
       return std::nullopt;
     }

@@ -333,6 +333,8 @@ class [[nodiscard]] broadcast_ask : public future<broadcast_replies<Reply>> {
 
   std::function<void(duration)> set_timeout_;
 };
+template <class Reply>
+inline constexpr bool detail::is_own_awaitable<broadcast_ask<Reply>> = true;
 
 template <class Protocol>
 broadcast_ref<Protocol> clustered_actor_system::spawn(broadcasted_behavior<Protocol> local,

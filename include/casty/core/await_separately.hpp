@@ -12,6 +12,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "casty/core/detail/own_awaitable.hpp"
 #include "casty/core/duration.hpp"
 
 namespace casty::detail {
@@ -67,6 +68,14 @@ class [[nodiscard]] await_separately : public Awaitable {
     }
   }
 };
+
+template <class Awaitable>
+inline constexpr bool is_own_awaitable<await_separately<Awaitable>> = true;
+
+template <class Type>
+inline constexpr bool is_awaited_separately = false;
+template <class Awaitable>
+inline constexpr bool is_awaited_separately<await_separately<Awaitable>> = true;
 
 /// `await_separately<Awaitable>` if g++ 12 would destroy a temporary in `Arguments` twice,
 /// otherwise `Awaitable`.

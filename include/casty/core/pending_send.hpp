@@ -12,6 +12,7 @@
 
 #include "casty/core/deprecated.hpp"
 #include "casty/core/detail/envelope.hpp"
+#include "casty/core/detail/own_awaitable.hpp"
 
 namespace casty {
 
@@ -54,11 +55,14 @@ void end_blocked_send(ask_state* offered) noexcept;
 // mailbox, otherwise with the error. An exception from `then` is logged.
 void block_until_permit(envelope* message, void* callback,
                         void (*then)(void* callback, errc failure));
+// For any coroutine; `promise` is null for a guest. Sets either `blocked` or `slot`.
+void await_permit(envelope* message, std::coroutine_handle<> waiting, task_promise_base* promise,
+                  ask_state*& blocked, guest_slot& slot);
 
 }  // namespace detail
 
 /// A message that waits for capacity in a mailbox with backpressure: the result of `ref.send`.
-/// Coroutine handlers await it; other code calls `then`.
+/// Coroutines await it; other code calls `then`.
 ///
 /// The message is sent when the wait ends, even if the sender has stopped or restarted meanwhile.
 /// If the `pending_send` is destroyed before it was awaited, the message is not sent. If the
@@ -66,7 +70,7 @@ void block_until_permit(envelope* message, void* callback,
 ///
 /// @throws  `co_await` throws `casty::error` with mailbox_full if the receiver is the sender, which
 ///          would wait forever.
-/// @thread  `co_await`: the sending actor. `then`: any.
+/// @thread  Any. A coroutine resumes where it would after a `future`.
 class [[nodiscard]] pending_send {
  public:
   // For the runtime.
@@ -100,7 +104,12 @@ class [[nodiscard]] pending_send {
     return true;
   }
   void await_suspend(std::coroutine_handle<> waiting) {
-    blocked_ = detail::block_until_permit(std::exchange(message_, nullptr), waiting);
+    detail::await_permit(std::exchange(message_, nullptr), waiting, nullptr, blocked_, guest_);
+  }
+  template <class Value>
+  void await_suspend(detail::task_handle<Value> waiting) {
+    detail::await_permit(std::exchange(message_, nullptr), waiting, &waiting.promise(), blocked_,
+                         guest_);
   }
   void await_resume() noexcept {
     if (blocked_ != nullptr) {
@@ -134,6 +143,10 @@ class [[nodiscard]] pending_send {
   detail::actor_handle to_;
   detail::envelope* message_;
   detail::ask_state* blocked_ = nullptr;
+  detail::guest_slot guest_;
 };
+
+template <>
+inline constexpr bool detail::is_own_awaitable<pending_send> = true;
 
 }  // namespace casty

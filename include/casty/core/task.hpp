@@ -10,8 +10,13 @@
 
 #include "casty/core/await_separately.hpp"
 #include "casty/core/detail/envelope.hpp"
+#include "casty/core/detail/warning.hpp"
+#include "casty/core/foreign_awaitable.hpp"
 
 namespace casty {
+
+template <class Value>
+class task;
 
 namespace detail {
 
@@ -20,6 +25,12 @@ namespace detail {
 void resume_soon(std::coroutine_handle<> handle) noexcept;
 // Cancels `resume_soon`. Must be called before a suspended frame is destroyed.
 void forget_resume(std::coroutine_handle<> handle) noexcept;
+// Destroys the frame of an unfinished task, as soon as no other library can use it.
+void destroy_suspended(std::coroutine_handle<> frame, task_promise_base& promise) noexcept;
+// Resumes a guest at the end of a task. False unless both run in an actor.
+[[nodiscard]] bool await_task(task_promise_base& awaited, std::coroutine_handle<> guest,
+                              guest_slot& slot);
+[[noreturn]] void throw_task_outside_of_actor();
 
 // Allocates a coroutine frame from the pool of blocks. The size is stored before the frame, because
 // the pool needs it to free the block.
@@ -53,6 +64,31 @@ template <class Promise>
 
 struct task_access;
 
+// The awaiter of a task in another task.
+template <class Value>
+class nested_awaiter {
+ public:
+  explicit nested_awaiter(const task<Value>& awaited) noexcept : frame_(awaited.frame_) {}
+
+  [[nodiscard]] bool await_ready() const noexcept { return frame_.done(); }
+  template <class Other>
+  void await_suspend(task_handle<Other> waiting) const {
+    task_promise<Value>& promise = frame_.promise();
+    if (promise.is_outside_of_actor) [[unlikely]] {
+      throw_task_outside_of_actor();
+    }
+    promise.continuation = waiting;
+    promise.awaiting = &waiting.promise();
+  }
+  Value await_resume() const { return frame_.promise().take(); }
+
+ private:
+  task_handle<Value> frame_;
+};
+
+template <class Value>
+struct task_awaiter_of<task<Value>> : std::type_identity<nested_awaiter<Value>> {};
+
 struct task_promise_base {
   struct final_awaiter {
     final_awaiter() noexcept {}
@@ -73,8 +109,30 @@ struct task_promise_base {
   [[nodiscard]] final_awaiter final_suspend() const noexcept { return final_awaiter(); }
   void unhandled_exception() noexcept { failure = std::current_exception(); }
 
+  template <class Awaitable>
+  [[gnu::always_inline]] static decltype(auto) await_transform(Awaitable&& operand) {
+    using bare = std::remove_cvref_t<Awaitable>;
+    if constexpr (requires { typename task_awaiter_of<bare>::type; }) {
+      return typename task_awaiter_of<bare>::type(operand);
+    } else if constexpr (is_own_awaitable<bare>) {
+      if constexpr (requires { operand.await_ready(); } && !is_awaited_separately<bare>) {
+        return awaiter_ref(operand);
+      } else {
+        return static_cast<Awaitable&&>(operand);
+      }
+    } else if constexpr (has_awaiter<Awaitable>) {
+      return foreign_awaiter<Awaitable>(operand);
+    } else {
+      detail::warn<operator_co_await_is_hidden<bare>>();
+      return static_cast<Awaitable&&>(operand);
+    }
+  }
+
   std::coroutine_handle<> continuation;
   std::exception_ptr failure;
+  task_promise_base* awaiting;       // set with `continuation`: its promise, or null for a guest
+  bool is_outside_of_actor = false;  // set when the task suspends there
+  bool holds = false;                // a value
 };
 
 template <class Value>
@@ -109,7 +167,6 @@ struct task_promise : task_promise_base {
   union {
     Value value;
   };
-  bool holds = false;
 };
 
 template <>
@@ -131,12 +188,17 @@ struct task_promise<void> : task_promise_base {
 /// A handler returns `task<behavior<P>>`. A helper function may return a task of any type, which
 /// the handler awaits. Destroying a suspended task destroys its local variables.
 ///
+/// A task may await the awaitables of other libraries, and resumes in its actor. If it is destroyed
+/// during such a wait, its local variables live until the library resumes or destroys the handle.
+///
 /// @tparam Value  The type of the result; `void` for none.
 /// @cost          The frame is a pooled block: no allocation in the steady state.
-/// @thread        Await it in the actor that created it.
+/// @thread        Await it in the actor that created it. Outside of actors, awaiting an unfinished
+///                task throws `casty::error` with bad_argument.
 template <class Value>
 class [[nodiscard]] task {
   friend struct detail::task_access;
+  friend class detail::nested_awaiter<Value>;
 
  public:
   using promise_type = detail::task_promise<Value>;
@@ -149,10 +211,11 @@ class [[nodiscard]] task {
   }
   ~task() {
     if (frame_) {
-      if (!frame_.done()) {
-        detail::forget_resume(frame_);
+      if (frame_.done()) [[likely]] {
+        frame_.destroy();
+      } else {
+        detail::destroy_suspended(frame_, frame_.promise());
       }
-      frame_.destroy();
     }
   }
 
@@ -168,12 +231,22 @@ class [[nodiscard]] task {
     explicit awaiter(std::coroutine_handle<promise_type> frame) noexcept : frame_(frame) {}
     [[nodiscard]] bool await_ready() const noexcept { return frame_.done(); }
     void await_suspend(std::coroutine_handle<> waiting) const noexcept {
-      frame_.promise().continuation = waiting;
+      if (!detail::await_task(frame_.promise(), waiting, guest_)) {
+        is_refused_ = true;
+        waiting.resume();
+      }
     }
-    Value await_resume() const { return frame_.promise().take(); }
+    Value await_resume() const {
+      if (is_refused_) {
+        detail::throw_task_outside_of_actor();
+      }
+      return frame_.promise().take();
+    }
 
    private:
     std::coroutine_handle<promise_type> frame_;
+    mutable detail::guest_slot guest_;
+    mutable bool is_refused_ = false;
   };
 
   [[nodiscard]] awaiter operator co_await() const& noexcept { return awaiter(frame_); }

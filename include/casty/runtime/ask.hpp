@@ -10,129 +10,11 @@
 #include "casty/core/detail/ask_state.hpp"
 #include "casty/core/request.hpp"
 #include "casty/core/result.hpp"
+#include "casty/runtime/detail/ask_awaiter.hpp"
 
 namespace casty {
 
 namespace detail {
-
-inline constexpr duration ask_timeout = duration::seconds(5);
-
-// Creates the state of an ask, with one reference for the `reply_to` of the request. `receiver` is
-// used only in error texts.
-[[nodiscard]] ask_state* open_ask(cell* asker, const reply_operations& operations,
-                                  const actor_handle& receiver = {});
-[[nodiscard]] ask_state* open_ask(system_services* system, const reply_operations& operations,
-                                  const actor_handle& receiver = {});
-
-void set_timeout(ask_state* block, duration timeout) noexcept;
-
-// The asker's side: the result of the ask, and its release.
-[[nodiscard]] inline errc reply_error(const ask_state* block) noexcept {
-  return block->phase == ask_phase::ready ? block->failure : errc::timeout;
-}
-void release_asker(ask_state* block) noexcept;
-[[nodiscard]] ask_failure failure_of(const ask_state* block, errc code) noexcept;
-
-// Writes the target of a lookup into its block, for the text of errors. The block has that many
-// bytes for it at the end; a longer text is cut.
-inline constexpr std::uint32_t lookup_target_bytes = 256;
-void name_lookup_target(ask_state* block, std::string_view path, std::string_view node) noexcept;
-
-// For an ask of an actor. False if the actor has asked itself: it would wait in vain.
-[[nodiscard]] bool await_reply(ask_state* block, std::coroutine_handle<> waiting);
-void pipe_reply(ask_state* block, pipe* mapping) noexcept;
-
-// For an ask of a thread. `then` is called once, by the thread that ends the ask.
-[[nodiscard]] bool is_ask_complete(const ask_state* block) noexcept;
-[[nodiscard]] errc wait_for_reply(ask_state* block);
-[[nodiscard]] bool wait_for_reply_within(ask_state* block, duration wait_max);
-void on_reply(ask_state* block, void* argument, void (*then)(ask_state*, errc) noexcept);
-[[nodiscard]] bool await_future(ask_state* block, std::coroutine_handle<> waiting);
-[[nodiscard]] errc future_error(const ask_state* block) noexcept;
-void pipe_future(ask_state* block, cell* self, pipe* mapping);
-
-// Logs the current exception, which a callback has thrown.
-void report_callback(const ask_state* ask) noexcept;
-
-template <class Reply>
-[[nodiscard]] result<Reply> take_reply_value(ask_state* block, const ask_failure& failure) {
-  if (failure.code == errc{}) {
-    return std::move(detail::stored_reply<Reply>(block));
-  }
-  return failure;
-}
-template <class Reply>
-[[nodiscard]] result<Reply> take_reply_value(ask_state* block, errc failure) {
-  if (failure == errc{}) {
-    return std::move(detail::stored_reply<Reply>(block));
-  }
-  return detail::failure_of(block, failure);
-}
-
-// Owns the asker's side of an ask.
-class ask_handle {
- public:
-  explicit ask_handle(ask_state* block) noexcept : block_(block) {}
-  ask_handle(ask_handle&& other) noexcept : block_(other.release()) {}
-  ask_handle& operator=(ask_handle&& other) noexcept {
-    std::swap(block_, other.block_);
-    return *this;
-  }
-  ~ask_handle() {
-    if (block_ != nullptr) {
-      release_asker(block_);
-    }
-  }
-  [[nodiscard]] ask_state* get() const noexcept { return block_; }
-  [[nodiscard]] ask_state* release() noexcept { return std::exchange(block_, nullptr); }
-  [[nodiscard]] ask_state* checked() const {
-    if (block_ == nullptr) {
-      throw_error(errc::already_taken);
-    }
-    return block_;
-  }
-
- private:
-  ask_state* block_;
-};
-
-// The awaiter of an ask. `co_await` returns the reply, or with `outcome()` a result. Not an
-// aggregate, because g++ 12 destroys aggregate awaiters twice.
-template <class Reply, bool Throws, bool OfThread>
-class ask_awaiter {
- public:
-  explicit ask_awaiter(ask_state* block) noexcept : handle_(block) {}
-
-  [[nodiscard]] bool await_ready() const noexcept {
-    return OfThread ? is_ask_complete(handle_.get()) : handle_.get()->phase == ask_phase::ready;
-  }
-  [[nodiscard]] bool await_suspend(std::coroutine_handle<> waiting) {
-    const bool waits =
-        OfThread ? await_future(handle_.get(), waiting) : await_reply(handle_.get(), waiting);
-    if (!waits) [[unlikely]] {
-      asks_itself_ = true;
-    }
-    return waits;
-  }
-  auto await_resume() {
-    ask_state* block = handle_.get();
-    const errc failure = asks_itself_ ? errc::would_block
-                         : OfThread   ? future_error(block)
-                                      : reply_error(block);
-    if constexpr (Throws) {
-      if (failure != errc{}) {
-        throw_error(detail::failure_of(block, failure));
-      }
-      return Reply(std::move(detail::stored_reply<Reply>(block)));
-    } else {
-      return detail::take_reply_value<Reply>(block, failure);
-    }
-  }
-
- private:
-  ask_handle handle_;
-  bool asks_itself_ = false;
-};
 
 struct ask_access;
 
@@ -249,13 +131,14 @@ class [[nodiscard]] future {
     });
   }
 
-  /// Awaits a `result` instead of a reply or an exception. Only for coroutine handlers.
+  /// Awaits a `result` instead of a reply or an exception.
   [[nodiscard]] auto outcome() {
     (void)handle_.checked();
     return detail::ask_awaiter<Reply, false, true>(handle_.release());
   }
 
-  /// Suspends a coroutine handler until the reply arrives.
+  /// Suspends a coroutine of any type until the reply arrives. A coroutine that runs in an actor
+  /// resumes in that actor. Any other one resumes like the callback of `then`, and must not block.
   [[nodiscard]] auto operator co_await() {
     (void)handle_.checked();
     return detail::ask_awaiter<Reply, true, true>(handle_.release());
@@ -270,6 +153,9 @@ class [[nodiscard]] future {
 
 namespace detail {
 
+template <class Reply>
+inline constexpr bool is_own_awaitable<future<Reply>> = true;
+
 struct ask_access {
   template <class Ask>
   [[nodiscard]] static Ask make(ask_state* block) noexcept {
@@ -281,6 +167,37 @@ struct ask_access {
     return ask.handle_.release();
   }
 };
+
+// The awaiter of an actor's ask in a task. It takes the ask from a `pending`, or borrows it from
+// the result of `outcome()`.
+template <class Reply, bool Throws>
+class pending_awaiter {
+ public:
+  explicit pending_awaiter(pending<Reply>& asked) : ask_(ask_access::take(asked)) {}
+  explicit pending_awaiter(ask_awaiter<Reply, false, false>& owner) noexcept : ask_{owner.get()} {}
+
+  [[nodiscard]] bool await_ready() const noexcept { return ask_.get()->phase == ask_phase::ready; }
+  [[nodiscard]] bool await_suspend(std::coroutine_handle<> waiting) {
+    return detail::await_reply(ask_.get(), waiting);
+  }
+  auto await_resume() {
+    ask_state* block = ask_.get();
+    const errc failure = await_ready() ? block->failure : incomplete_error(block, nullptr);
+    return detail::result_of_await<Reply, Throws>(block, failure);
+  }
+
+ private:
+  struct borrowed {
+    [[nodiscard]] ask_state* get() const noexcept { return block; }
+    ask_state* block;
+  };
+  std::conditional_t<Throws, ask_handle, borrowed> ask_;
+};
+template <class Reply>
+struct task_awaiter_of<pending<Reply>> : std::type_identity<pending_awaiter<Reply, true>> {};
+template <class Reply>
+struct task_awaiter_of<ask_awaiter<Reply, false, false>>
+    : std::type_identity<pending_awaiter<Reply, false>> {};
 
 template <class Reply, class Request = void, class Asker>
 [[nodiscard]] ask_state* open_ask_for(Asker* asker, const actor_handle& receiver = {}) {
@@ -300,7 +217,13 @@ class [[nodiscard]] sleeping {
   }
 
   [[nodiscard]] bool await_ready() const noexcept { return false; }
-  void await_suspend(std::coroutine_handle<> waiting) { (void)await_reply(ask_.get(), waiting); }
+  void await_suspend(std::coroutine_handle<> waiting) {
+    (void)await_reply(ask_.get(), waiting, guest_);
+  }
+  template <class Value>
+  void await_suspend(task_handle<Value> waiting) {
+    (void)detail::await_reply(ask_.get(), waiting);
+  }
   void await_resume() const noexcept {}
 
  private:
@@ -308,8 +231,11 @@ class [[nodiscard]] sleeping {
       : unanswered_(reply_access::make<wake_up>(block)), ask_(block) {}
 
   reply_to<wake_up> unanswered_;
-  ask_handle ask_;  // last, and so destroyed first: destroying `unanswered_` would end the ask
+  ask_handle ask_;  // destroyed before `unanswered_`, whose destructor would end the ask
+  guest_slot guest_;
 };
+template <>
+inline constexpr bool is_own_awaitable<sleeping> = true;
 
 // The result type of an ask that does not compile.
 template <template <class> class Ask, class Message>
@@ -328,7 +254,7 @@ template <template <class> class Ask, class Message, class Asker, class Protocol
   awaitable_with<Ask<reply_type>, Fields...> made = ask_access::make<Ask<reply_type>>(block);
   reply_to<reply_type> reply = reply_access::make<reply_type>(block);
   if constexpr (trailing < leading) {
-    fields_before_reply_to_are_missing<Message>::look_at_its_declaration();
+    fields_before_reply_to_are_missing<Message>::see();
   } else {
     using positions = std::make_integer_sequence<unsigned, trailing>;
     meta::argument_pack<positions, Fields...> pack{{std::forward<Fields>(fields)}...};
@@ -350,31 +276,54 @@ template <template <class> class Ask, class Message, class Asker, template <clas
 }
 template <template <class> class Ask, class Message, class... Arguments>
 [[nodiscard]] auto ask_with_fields(Arguments&&...) {
-  fields_cannot_be_counted<Message>::look_at_its_declaration();
+  fields_cannot_be_counted<Message>::see();
   return ask_access::make<refused<Ask, Message>>(nullptr);
 }
 
+// The only parameter of a function.
+template <class Made, class Parameter>
+std::type_identity<Parameter> only_parameter(Made (*)(Parameter));
+template <class Made, class Class, class Parameter>
+std::type_identity<Parameter> only_parameter(Made (Class::*)(Parameter));
+template <class Made, class Class, class Parameter>
+std::type_identity<Parameter> only_parameter(Made (Class::*)(Parameter) const);
+template <class Make>
+auto only_parameter(const Make&) -> decltype(detail::only_parameter(&Make::operator()));
+
+template <class Reply>
+std::type_identity<Reply> reply_named_in(const reply_to<Reply>&);
+template <class Make>
+using named_reply = decltype(detail::reply_named_in(
+    std::declval<typename decltype(detail::only_parameter(std::declval<Make&>()))::type>()));
+
+template <template <class> class Ask, class Message, class Reply, class Asker, class Protocol,
+          class Make>
+[[nodiscard]] auto ask_with_made(Asker* asker, const actor_ref<Protocol>& ref, Make& make) {
+  const actor_handle& to = ref_access::get(ref);
+  ask_state* block = detail::open_ask_for<Reply, Message>(asker, to);
+  awaitable_with<Ask<Reply>, Make> made = ask_access::make<Ask<Reply>>(block);
+  const reply_to<Reply> first = reply_access::make<Reply>(block);
+  detail::post_message(
+      to, detail::seal_with<Message>(to, ref_access::tag<Message>(ref), [&](void* storage) {
+        ::new (storage) Message(make(any_reply(block)));
+      }));
+  return made;
+}
+
 // Sends the message that `make` returns. `make` receives an `any_reply`, which converts to the
-// message's reply_to.
+// message's reply_to. If the parameter of `make` is a `reply_to`, the fields are not inspected.
 template <template <class> class Ask, class Asker, class Protocol, class Make>
 [[nodiscard]] auto ask_with_lambda(Asker* asker, const actor_ref<Protocol>& ref, Make& make) {
   using message = std::invoke_result_t<Make&, any_reply>;
-  using reply_type = typename reply_or_none<message>::type;
-  if constexpr (has_uncountable_fields<message>) {
+  if constexpr (accepts<Protocol, message> && requires { typename named_reply<Make>; }) {
+    return detail::ask_with_made<Ask, message, typename named_reply<Make>::type>(asker, ref, make);
+  } else if constexpr (has_uncountable_fields<message>) {
     return detail::ask_with_fields<Ask, message>();
   } else if constexpr (can_ask<message, Protocol>) {
-    const actor_handle& to = ref_access::get(ref);
-    ask_state* block = detail::open_ask_for<reply_type, message>(asker, to);
-    awaitable_with<Ask<reply_type>, Make> made = ask_access::make<Ask<reply_type>>(block);
-    const reply_to<reply_type> first = reply_access::make<reply_type>(block);
-    detail::post_message(
-        to, detail::seal_with<message>(to, ref_access::tag<message>(ref), [&](void* storage) {
-          ::new (storage) message(make(any_reply(block)));
-        }));
-    return made;
+    return detail::ask_with_made<Ask, message, reply_of<message>>(asker, ref, make);
   } else {
     lambda_makes_no_request_of<Protocol, message>::see();
-    return ask_access::make<Ask<reply_type>>(nullptr);
+    return ask_access::make<refused<Ask, message>>(nullptr);
   }
 }
 

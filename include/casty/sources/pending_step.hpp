@@ -70,7 +70,13 @@ class [[nodiscard]] pending_step {
       return wait_.get() == nullptr;
     }
     [[nodiscard]] bool await_suspend(std::coroutine_handle<> waiting) {
-      return detail::await_future(wait_.get(), waiting);
+      return detail::await_future(wait_.get(), waiting, nullptr, guest_,
+                                  detail::resumer::timekeeper);
+    }
+    template <class Value>
+    [[nodiscard]] bool await_suspend(detail::task_handle<Value> waiting) {
+      return detail::await_future(wait_.get(), waiting, &waiting.promise(), guest_,
+                                  detail::resumer::timekeeper);
     }
     Result await_resume() {
       if (wait_.get() != nullptr) {
@@ -82,6 +88,7 @@ class [[nodiscard]] pending_step {
    private:
     const pending_step* awaited_;
     detail::ask_handle wait_{nullptr};
+    detail::guest_slot guest_;
   };
 
   // For sinks and readers.
@@ -118,5 +125,8 @@ class [[nodiscard]] pending_step {
 
   detail::source_step step_;
 };
+
+template <class Result>
+inline constexpr bool detail::is_own_awaitable<pending_step<Result>> = true;
 
 }  // namespace casty

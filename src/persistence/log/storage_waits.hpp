@@ -34,6 +34,8 @@ class place_wait {
   place_pool::place place_;
   ask_handle granted_;
 };
+template <>
+inline constexpr bool is_own_awaitable<place_wait> = true;
 
 /// While it exists, the `ask_queue` of the entity counts its delay as one of the storage.
 class storage_wait {

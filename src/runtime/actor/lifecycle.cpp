@@ -5,6 +5,7 @@
 #include "casty/runtime/context.hpp"
 #include "core/assert.hpp"
 #include "runtime/actor/death_watch.hpp"
+#include "runtime/actor/foreign_stop.hpp"
 #include "runtime/actor/interceptors.hpp"
 #include "runtime/actor/spans.hpp"
 #include "runtime/actor/timers.hpp"
@@ -83,10 +84,16 @@ void worker::drop_waiting(cell* actor, dead_letter_reason reason) noexcept {
   if ((actor->flags & waiting) == 0) {
     return;
   }
+  if (has_foreign_waits(actor) && !settle_foreign_waits(actor)) [[unlikely]] {
+    return;  // the end of the stop or restart calls this function again
+  }
   actor->flags &= static_cast<std::uint16_t>(~(waiting | resumable));
   rare_data& rare = *actor->rare;
   // The coroutine is destroyed first, because it refers to the closure and to the message.
   rare.waiting.operations->destroy(rare.waiting.task);
+  if (has_foreign_waits(actor)) [[unlikely]] {
+    (void)settle_foreign_waits(actor);  // destructors may have ended the waits of guests
+  }
   rare.resume.clear();
   rare.awaited = nullptr;
   abandon_span(*this, actor);
@@ -223,8 +230,17 @@ void worker::end_stop(cell* actor) noexcept {
   if (!end_work(actor)) {
     return;
   }
+  if (has_foreign_waits(actor)) [[unlikely]] {
+    if (!may_continue_stop(*this, actor)) {
+      return;
+    }
+    drop_waiting(actor, dead_letter_reason::stopped);
+  }
   destroy_behavior(actor);
   destroy_interceptors(actor);
+  if (has_foreign_waits(actor) && !may_continue_stop(*this, actor)) [[unlikely]] {
+    return;  // the state has owned tasks
+  }
   if (!end_work(actor)) {
     return;
   }
@@ -246,6 +262,9 @@ void worker::end_stop(cell* actor) noexcept {
   actor->flags |= gone;
   ++stats.stopped;
   if (rare != nullptr) {
+    if (rare->leaks_state) [[unlikely]] {
+      actor->operations = &leaked_state;
+    }
     unwatch_all(*rare);
     tell_watchers(*rare, ended);
   }

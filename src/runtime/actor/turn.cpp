@@ -4,6 +4,7 @@
 
 #include "core/assert.hpp"
 #include "runtime/actor/death_watch.hpp"
+#include "runtime/actor/foreign_stop.hpp"
 #include "runtime/actor/reminder.hpp"
 #include "runtime/actor/timers.hpp"
 #include "runtime/messaging/ask.hpp"
@@ -386,6 +387,12 @@ bool worker::run_pending_transitions(cell* actor) {
   }
   if ((actor->flags & restart_requested) != 0) {
     begin_restart(actor);
+  }
+  if ((actor->flags & restarting) != 0 && has_foreign_waits(actor)) [[unlikely]] {
+    if (!may_continue_restart(*this, actor)) {
+      return false;
+    }
+    drop_waiting(actor, dead_letter_reason::restarted);
   }
   if ((actor->flags & restarting) != 0 && !end_restart(actor)) {
     return false;

@@ -2,6 +2,7 @@
 //
 //   open --then--> called       open --get--> blocked
 //   blocked --end of a limited wait--> open
+//   called --its guest is destroyed--> open
 //   open, called, blocked --reply--> done
 //   called, blocked --deadline--> expired
 //   any but expired --release--> left
@@ -15,6 +16,7 @@
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_times.hpp"
 #include "runtime/messaging/delivery.hpp"
+#include "runtime/messaging/foreign_waits.hpp"
 #include "runtime/messaging/open_requests.hpp"
 #include "runtime/messaging/traced_messages.hpp"
 #include "runtime/services/system_services.hpp"
@@ -120,6 +122,27 @@ void request_future_timeout(ask_state* block) {
 void call_then(ask_state* block, errc failure) noexcept {
   const no_turn outside;
   block->then(block, failure);
+}
+
+using guest_reference = std::shared_ptr<guest_wait>;
+
+// Outside of actors, another thread may resume and end the guest as soon as `on_reply` is called.
+[[gnu::noinline]] void await_as_guest(ask_state* block, std::coroutine_handle<> guest,
+                                      guest_slot& slot, resumer thread) {
+  const guest_reference wait = guest_wait::begin(guest, slot);
+  auto* const argument = new guest_reference(wait);
+  wait->future = block;
+  if (thread == resumer::timekeeper) {
+    wait->timekeeper = &timekeeper_of(*block->home);
+  }
+  if (wait->is_part_of_task()) {
+    actor_in_turn()->rare->awaited = block;
+  }
+  send_awaited(block);
+  on_reply(block, argument, [](ask_state* ended, errc failure) noexcept {
+    const std::unique_ptr<guest_reference> notified(static_cast<guest_reference*>(ended->waiting));
+    (*notified)->notify(failure);
+  });
 }
 
 }  // namespace
@@ -316,11 +339,27 @@ void set_future_timeout(worker& worker, ask_state* block) noexcept {
   release_holder(block);
 }
 
-bool await_future(ask_state* block, std::coroutine_handle<> waiting) {
-  const actor_handle self = handle_of(worker::current()->running);
-  if (actor_handle{block->head.actor, block->head.generation} == self) {
+void withdraw_guest(ask_state* future) noexcept {
+  if (move(future, called, open)) {
+    delete static_cast<guest_reference*>(future->waiting);
+  }
+}
+
+bool await_future(ask_state* block, std::coroutine_handle<> waiting, task_promise_base* promise,
+                  guest_slot& slot, resumer thread) {
+  const cell* const running = actor_in_turn();
+  if (running != nullptr &&
+      actor_handle{block->head.actor, block->head.generation} == handle_of(running)) {
     return false;
   }
+  if (running == nullptr || promise == nullptr || promise->is_outside_of_actor) [[unlikely]] {
+    if (promise != nullptr) {
+      promise->is_outside_of_actor = true;
+    }
+    await_as_guest(block, waiting, slot, thread);
+    return true;
+  }
+  const actor_handle self = handle_of(running);
   rare_data_of(self.actor).awaited = block;
   auto* wait = ::new (allocate_block(sizeof(future_wait))) future_wait{self, waiting, block, false};
   block->phase = ask_phase::awaited;
@@ -342,6 +381,9 @@ void wake_for_future(worker& worker, future_wait* wait) noexcept {
   if (!wait->cancelled) {
     wait->block->waiting = nullptr;
     cell* actor = wait->actor.actor;
+    if (load(actor->generation) != wait->actor.generation) [[unlikely]] {
+      return;  // the frame has outlived its actor: see foreign_stop.hpp
+    }
     rare_data_of(actor).resume.push(wait->waiting);
     actor->flags |= resumable;
     worker.schedule(actor);

@@ -479,7 +479,9 @@ void worker::take_from_migrated(cell* parent, cell* child) noexcept {
 
 void worker::forget_migrated(cell* parent, cell* child) noexcept {
   take_from_migrated(parent, child);
-  free_cell(child);
+  if (child->operations != &leaked_state) [[likely]] {
+    free_cell(child);
+  }
   child_is_gone(parent);
 }
 
@@ -489,7 +491,7 @@ void worker::release_cell(cell* actor) noexcept {
   if ((actor->flags & migrated) != 0) {
     post(make_system_message<migrated_child_end>(system_message::migrated_child_ended,
                                                  handle_of(actor->parent), actor));
-  } else {
+  } else if (actor->operations != &leaked_state) [[likely]] {
     free_cell(actor);
   }
 }

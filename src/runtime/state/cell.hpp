@@ -160,6 +160,12 @@ struct watch_table_deleter {
   void operator()(watch_table* table) const noexcept;
 };
 
+// The waits that involve coroutines of other libraries; see foreign_waits.hpp.
+struct foreign_waits;
+struct foreign_waits_deleter {
+  void operator()(foreign_waits* waits) const noexcept;
+};
+
 struct actor_key_hash {
   std::size_t operator()(const actor_key& key) const noexcept {
     return (reinterpret_cast<std::size_t>(key.actor) >> 3) ^
@@ -322,6 +328,8 @@ struct rare_data {
   journal_call journal;
   std::unique_ptr<actor_traces> traces;
   std::shared_ptr<ask_queue> asks;  // of an entity with `wait_max`, from its first ask on
+  std::unique_ptr<foreign_waits, foreign_waits_deleter> foreign;  // null until the first one
+  bool leaks_state = false;  // see foreign_stop.hpp
 };
 
 static_assert(sizeof(rare_data) <= pooled_units * block_unit);
@@ -417,6 +425,9 @@ inline void give_number(cell* actor, std::uint64_t number) noexcept {
   }
   return *actor->rare;
 }
+
+/// The operations of a stopped actor whose state was not destroyed. Its cell is never freed.
+inline constexpr behavior_operations leaked_state{};
 
 /// Returns a cell with a generation that was never used before. The memory of a cell stays readable
 /// until the process ends.
