@@ -1,5 +1,6 @@
 // expect: casty::wire: a field cannot be serialized
 // expect-note: cannot_be_serialized<Call, casty::field<2>, std::function<void*()>
+// lines: g++ 17 clang 25
 #include <functional>
 
 #include "casty/cluster.hpp"

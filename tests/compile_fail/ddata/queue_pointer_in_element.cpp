@@ -1,5 +1,6 @@
 // expect: casty::wire: a field cannot be serialized
 // expect-note: cannot_be_serialized<Job, casty::field<2>, *char
+// lines: g++ 19 clang 25
 #include <string>
 
 #include "casty/ddata.hpp"

@@ -1,5 +1,6 @@
 // expect: casty::wire: a field cannot be serialized
 // expect-note: cannot_be_serialized<Noted, casty::field<1>, std::function<void*()>
+// lines: g++ 17 clang 25
 #include "../support/ledger_events.hpp"
 
 struct Noted {
