@@ -64,6 +64,14 @@ if has_cluster and cpp.get_id() == 'gcc'
   )
 endif
 
+test(
+  'system_headers',
+  python,
+  args: [files('system_headers.py'), meson.project_build_root() / 'compile_commands.json', cpp.cmd_array()],
+  suite: 'install',
+  timeout: 120,
+)
+
 meson_program = find_program('meson').full_path()
 test('getting', python, args: [files('getting.py'), meson_program], suite: 'install', timeout: 300)
 test(
