@@ -9,6 +9,7 @@
 #include "casty/persistence/detail/lost_fields_log.hpp"
 #include "casty/runtime/detail/exception_text.hpp"
 #include "persistence/entities/snapshot_cache.hpp"
+#include "persistence/entities/unproven_states.hpp"
 #include "persistence/messages/message_format.hpp"
 #include "persistence/storage_host.hpp"
 #include "runtime/services/system_services.hpp"
@@ -89,6 +90,7 @@ task<entity_snapshots::start> entity_snapshots::restore(entity_base& entity, ent
   is_partial_ = false;
   is_explicit_ = false;
   bytes_to_pay_ = 0;
+  log_unproven_state(*system_of(log.actor()), entity, log.id());
   start begun{.has_newest = entity.codec() != nullptr};
   if (entity.codec() != nullptr) {
     auto loading = log.load_snapshot().outcome();

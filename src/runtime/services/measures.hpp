@@ -181,6 +181,7 @@ struct system_measures {
   log_limit dead_letter_log;
   log_limit journal_log;
   log_limit poison_log;
+  locked<std::set<const void*>> unproven_states;  // the types that were logged
   stuck_reasons stuck_work;
   log_limit refusal_log;                      // of commands beyond a limit of stored messages
   locked<std::set<const void*>> newer_types;  // the labels of stored types that were logged
