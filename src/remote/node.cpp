@@ -109,8 +109,8 @@ std::optional<node::published> node::published_at(std::string_view path) {
   }
   if (!found->is_reported) {
     system_.log().warning(
-        "an actor cannot be found by other nodes: its messages cannot be sent, or no file that "
-        "spawns such an actor includes casty/cluster.hpp",
+        "an actor cannot be found by other nodes: its messages are local or cannot be sent, or no "
+        "file that spawns such an actor with a name includes casty/cluster.hpp",
         {{"actor", path}});
   }
   return {};

@@ -150,4 +150,41 @@ TEST_CASE("cluster/system: the log names an actor whose messages other nodes can
   CHECK(named == std::vector<std::string>{"/user/caller"});
 }
 
+// Its function looks like one for cereal, and does not compile with casty's archives.
+struct Printed {
+  int number;
+  template <class Writer>
+  void serialize(Writer& writer) const {
+    writer.write_number(number);
+  }
+};
+struct Flagged {
+  unsigned number : 3;
+};
+struct LocalPrinter : casty::protocol<Printed> {
+  [[maybe_unused]] static constexpr bool casty_local = true;
+};
+
+template <class Protocol, class Message = Protocol>
+behavior<Protocol> adding_to(int& sum) {
+  return behaviors::receive<Protocol>([&sum](const Message& m) {
+    sum += m.number;
+    return behaviors::same;
+  });
+}
+
+TEST_CASE("cluster/system: unnamed actors and local protocols take messages of any kind") {
+  int sum = 0;
+  cluster_world world(1);
+  casty::actor_system& system = world[0];
+
+  system.spawn(adding_to<Printed>(sum)).tell(Printed{10});
+  system.spawn(adding_to<Printed>(sum), {}, {.mailbox = {.capacity = 4}}).tell(Printed{20});
+  system.spawn(adding_to<LocalPrinter, Printed>(sum), "printer").tell(Printed{30});
+  system.spawn(adding_to<Flagged>(sum), "flags").tell(Flagged{5});
+  REQUIRE(system.drain());
+
+  CHECK(sum == 65);
+}
+
 }  // namespace
