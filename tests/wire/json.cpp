@@ -208,4 +208,12 @@ TEST_CASE("wire/json: round trips are exact") {
   }));
 }
 
+struct Titled {
+  const std::string title;
+};
+
+TEST_CASE("wire/json: a constant field can be written, although it cannot be read") {
+  CHECK(casty::to_json(Titled{"tea"}) == R"({"title":"tea"})");
+}
+
 }  // namespace

@@ -133,6 +133,7 @@ struct ConstantNumber {
   const int number;
 };
 static_assert(!wire::sendable<OnlySaved> && !wire::sendable<ConstantText>);
+static_assert(wire::detail::writable<OnlySaved> && wire::detail::writable<ConstantText>);
 static_assert(!wire::sendable<std::pair<const int, int>>);
 static_assert(wire::sendable<ConstantNumber> && !wire::serializable<ConstantNumber>);
 static_assert(wire::serializable<std::unique_ptr<const int>>);

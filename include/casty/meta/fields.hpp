@@ -163,11 +163,11 @@ inline constexpr bool takes_braces<Aggregate, Values, std::integer_sequence<unsi
            value_at<Values, Values::count - sizeof...(After) + After>()...});
     };
 #else
-    requires {
+    (requires {
       Aggregate{value_at<Values, Before>()...,
                 {},
                 value_at<Values, Values::count - sizeof...(After) + After>()...};
-    };
+    });
 #endif
 
 // Braces initialize one field, or all elements of an array. After an array, fewer values can

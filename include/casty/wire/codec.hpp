@@ -150,7 +150,7 @@ template <serializable Type>
 /// @cost    Linear. No allocation if `to` has enough capacity.
 template <class Type>
 void encode(byte_buffer& to, const Type& value) {
-  if constexpr (!serializable<Type>) {
+  if constexpr (!detail::writable<Type>) {
     decltype(explain(detail::flaw<Type>{}))::see();
   } else {
     detail::encode_with(to, value, detail::origin::peer);

@@ -21,6 +21,7 @@
 #include <type_traits>
 
 #include "casty/core/detail/warning.hpp"
+#include "casty/wire/detail/enum_functions.hpp"
 #include "casty/wire/detail/shapes.hpp"
 #include "casty/wire/members.hpp"
 #include "casty/wire/schema.hpp"
@@ -55,7 +56,7 @@ struct description_sink {
       letters[length++] = letter;
     }
   }
-  // Called for each struct.
+  // Called for each struct, and for each enum with serialization functions.
   template <class Struct>
   constexpr void meet() noexcept {
     has_exact_struct = has_exact_struct || marked_exact<Struct>;
@@ -154,6 +155,9 @@ constexpr void describe(Sink& to) {
   } else if constexpr (converted<Type>) {
     detail::describe<stored_form<Type>, Above...>(to);
   } else if constexpr (std::is_enum_v<Type>) {
+    if constexpr (enum_with_functions<Type> && requires { to.template meet<Type>(); }) {
+      to.template meet<Type>();
+    }
     if constexpr (has_stored_as<Type>) {
       casty::detail::warn<stored_as_is_ignored_for<Type>>();
     }
@@ -203,11 +207,11 @@ inline constexpr auto description_text = detail::written<Type>();
 }  // namespace detail
 
 /// The schema of `Type` as text.
-template <sendable Type>
+template <detail::describable Type>
 inline constexpr std::string_view description_of{detail::description_text<Type>.data(),
                                                  detail::description_text<Type>.size()};
 
-template <sendable Type>
+template <detail::describable Type>
 inline constexpr std::uint64_t fingerprint_of = wire::fingerprint_of_text(description_of<Type>);
 
 /// True if `Type` is or contains a struct whose `casty::schema` has `is_exact = true`. Then a node

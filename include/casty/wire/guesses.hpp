@@ -19,6 +19,7 @@
 #include "casty/core/detail/warning.hpp"  // IWYU pragma: export
 #include "casty/wire/detail/inherited_functions.hpp"
 #include "casty/wire/diagnostics.hpp"
+#include "casty/wire/maker.hpp"
 #include "casty/wire/serializable.hpp"
 
 namespace casty::wire {
@@ -87,7 +88,7 @@ consteval auto guess_in() {
   // NOLINTNEXTLINE(bugprone-branch-clone): the conditions in between are not instantiated then
   if constexpr (needs_no_check<Type> || is_among<Type, Above...> || marked_lossless<Type>) {
     return no_flaw{};
-  } else if constexpr (converted<Type>) {
+  } else if constexpr (converted<Type> && !ignores_stored_as<Type>) {
     return detail::guess_in<stored_form<Type>, Owner, Position, Above...>();
   } else if constexpr (derived_layout<Type>) {
     return detail::guess_in_struct<Type, Owner, Position, Above...>();

@@ -106,9 +106,9 @@ consteval auto json_flaw_of(meta::type_list<First, Rest...> /*parts*/) {
 }
 
 /// The diagnostic that names the first flaw of these parts of `Type`; otherwise `void`.
-template <class Type, class Parts>
+template <class Type, class Parts, bool IsRead>
 auto find_json_complaint() {
-  if constexpr (!sendable<Type>) {
+  if constexpr (IsRead ? !sendable<Type> : !describable<Type>) {
     return std::type_identity<decltype(explain(flaw<Type, to_node>{}))>{};
   } else {
     using part = typename decltype(detail::json_flaw_of<>(Parts{}))::type;
@@ -116,8 +116,8 @@ auto find_json_complaint() {
         std::conditional_t<std::is_void_v<part>, void, has_no_json_form<Type, part>>>{};
   }
 }
-template <class Type, class Parts = meta::type_list<Type>>
-using json_complaint = typename decltype(detail::find_json_complaint<Type, Parts>())::type;
+template <class Type, class Parts = meta::type_list<Type>, bool IsRead = true>
+using json_complaint = typename decltype(detail::find_json_complaint<Type, Parts, IsRead>())::type;
 
 [[nodiscard]] std::shared_ptr<const form_tree> make_forms(std::string_view description,
                                                           const type_names& names);
@@ -139,12 +139,13 @@ template <class Type>
 /// Returns `value` as JSON in one line. Bytes of a text that are not UTF-8 become U+FFFD.
 template <class Type>
 [[nodiscard]] std::string to_json(const Type& value, const json_options& options = {}) {
-  if constexpr (std::is_void_v<wire::detail::json_complaint<Type>>) {
+  using complaint = wire::detail::json_complaint<Type, meta::type_list<Type>, false>;
+  if constexpr (std::is_void_v<complaint>) {
     wire::byte_buffer bytes;
-    wire::encode_stored(bytes, value);
+    wire::detail::encode_with(bytes, value, wire::detail::origin::storage);
     return wire::detail::json_of_bytes(wire::detail::forms_of<Type>(), bytes.view(), options);
   } else {
-    wire::detail::json_complaint<Type>::see();
+    complaint::see();
   }
 }
 

@@ -30,9 +30,16 @@ inline constexpr bool is_plain =
 // The destination of the bytes. Refs can be sent to other nodes, but not kept in a store.
 struct to_store {
   static constexpr bool takes_addresses = false;
+  static constexpr bool is_read = true;
 };
 struct to_node {
   static constexpr bool takes_addresses = true;
+  static constexpr bool is_read = true;
+};
+// The bytes of `encode` and `to_json` need not be read as the same type.
+template <class To>
+struct only_written : To {
+  static constexpr bool is_read = false;
 };
 
 template <class To, class Type, class Owner, unsigned Position, class... Above>
@@ -153,7 +160,7 @@ struct seen_from<Owner, Position, found_flaw<Diagnostic, Inner, Place, Type>> {
 template <class To, class Struct, class... Above>
 consteval auto flaw_of_struct() {
   constexpr bool has_default = std::is_default_constructible_v<Struct>;
-  constexpr bool takes_constants = To::takes_addresses && !has_default;
+  constexpr bool takes_constants = !To::is_read || (To::takes_addresses && !has_default);
   if constexpr (adapted_for_hana<Struct>) {
     return detail::flaw_of_fields<To, Struct, 1, Above..., Struct>(members<Struct>{});
   } else if constexpr (constexpr auto found = detail::flaw_of_aggregate<Struct, takes_constants>();
@@ -178,7 +185,7 @@ consteval auto flaw_of_shaped() {
     return flaw_at<Owner, Position, Type>{};
   } else if constexpr (requires { typename shape<Type>::protocol; }) {
     return detail::flaw_of_ref<To, Type, Owner, Position, Above...>();
-  } else if constexpr (has_constant_part<parts> && has_empty_parts<parts> &&
+  } else if constexpr (To::is_read && has_constant_part<parts> && has_empty_parts<parts> &&
                        shape<Type>::keyword != "pointer") {
     return found_flaw<field_cannot_be_assigned, Owner, Position, Type>{};
   } else if constexpr (!makes_its_parts<Type> && !has_empty_parts<parts>) {
@@ -215,7 +222,7 @@ consteval auto flaw_of() {
     return typename seen_from<Owner, Position, of_struct>::type{};
   } else if constexpr (!known_to_cereal<Type>) {
     return flaw_at<Owner, Position, Type>{};
-  } else if constexpr (!readable_by_cereal<Type>) {
+  } else if constexpr (To::is_read && !readable_by_cereal<Type>) {
     return flaw_at<Owner, Position, without_load_function<Type>>{};
   } else {
     return no_flaw{};
@@ -253,6 +260,13 @@ template <class Type>
 using stored_flaw = flaw<Type, std::conditional_t<serializable<Type>, to_node, to_store>>;
 template <class Type>
 concept storable = serializable<Type> && sendable<Type>;
+
+// These also accept constant fields, and classes that only have a `save`.
+template <class Type>
+concept writable =
+    serializable<Type> || std::is_same_v<flaw<Type, only_written<to_store>>, no_flaw>;
+template <class Type>
+concept describable = sendable<Type> || std::is_same_v<flaw<Type, only_written<to_node>>, no_flaw>;
 
 }  // namespace detail
 

@@ -1,5 +1,5 @@
 // expect: comparator_is_not_serialized*Scores*casty::field<1>*comparator or hasher is lost
-// lines: g++ 20 clang 30
+// lines: g++ 25 clang 30
 // flags: -Werror=deprecated-declarations
 #include "casty/wire/codec.hpp"
 

@@ -1,5 +1,5 @@
 // expect: only_the_base_is_serialized*Path*its own fields are lost
-// lines: g++ 20 clang 30
+// lines: g++ 25 clang 30
 // flags: -Werror=deprecated-declarations
 #include "casty/wire/codec.hpp"
 
