@@ -3,23 +3,23 @@
 from model import NEVER_SILENT, REFUSED, SUPPORTED, WARNED, WORKS_OR_REFUSED, Entry, alias
 
 
-def stored(entry, form, to_stored, from_stored):
+def stored(entry, form, to_stored, from_stored, settings=""):
     """The entry with a `casty::stored_as`, which makes it supported."""
     return entry._replace(
         name=entry.name + "Stored",
         outcomes=SUPPORTED,
         definition=f"""{entry.definition}
 template <>
-struct casty::stored_as<$T> {{
+struct casty::stored_as<$T> {{{settings}
   static {form} to_stored(const $T& a) {{ return {to_stored}; }}
   static $T from_stored(const {form}& n) {{ return {from_stored}; }}
 }};""",
     )
 
 
-def with_stored_twin(entry, to_number):
+def with_stored_twin(entry, to_number, settings=""):
     """The entry, and a twin that is stored as the `n` from which its value was made."""
-    return [entry, stored(entry, "int", f"static_cast<int>({to_number})", entry.make)]
+    return [entry, stored(entry, "int", f"static_cast<int>({to_number})", entry.make, settings)]
 
 
 def serialize(fields):
@@ -163,6 +163,9 @@ SALT = struct("int salt = 0;",
               "std::size_t operator()(int a) const { return std::hash<int>()(a ^ salt); }",
               "bool operator()(int a, int b) const { return a == b; }", head="struct ${T}Salt")
 DESCENDING = "$T({n, n + 1}, [](int a, int b) { return b < a; })"
+# Release 0.5 ignored the `stored_as` of a hash table. Its data must stay readable, so a program has
+# to request the other format.
+REPLACES_FUNCTIONS = "\n  static constexpr bool replaces_functions = true;"
 
 COMPARATORS = [
     *with_stored_twin(
@@ -181,7 +184,7 @@ COMPARATORS = [
     *with_stored_twin(
         Entry("StatefulHash", SALT + "using $T = std::unordered_set<int, ${T}Salt>;",
               "$T({n}, 1, ${T}Salt{n})", same_fields("size()", "hash_function().salt"), WARNED),
-        "*a.begin()"),
+        "*a.begin()", REPLACES_FUNCTIONS),
     Entry("StatefulEquality",
           SALT + "using $T = std::unordered_map<int, int, std::hash<int>, ${T}Salt>;",
           "$T({{n, n}}, 1, {}, ${T}Salt{n})", same_fields("size()", "key_eq().salt"), WARNED),
@@ -230,13 +233,17 @@ ENUMS = [
     Entry("BoolEnum", "enum class $T : bool { no, yes };", "$T{n % 2 == 1}"),
     *with_stored_twin(Entry("Loose", "enum $T { ${T}No, ${T}Yes };", "static_cast<$T>(n % 2)",
                             outcomes=REFUSED), "a"),
-    Entry("EnumAsText", f"""enum class $T {{ none }};
+    # The namespace hides these functions from other types of the batch that convert to any type.
+    Entry("EnumAsText", f"""namespace texts {{
+enum class $T {{ none }};
 {ARCHIVE} std::string save_minimal(const Archive&, const $T& a) {{
   return std::to_string(static_cast<int>(a));
 }}
 {ARCHIVE} void load_minimal(const Archive&, $T& a, const std::string& text) {{
   a = $T{{std::stoi(text)}};
-}}""", "$T{n}", outcomes=NEVER_SILENT),
+}}
+}}
+using texts::$T;""", "$T{n}", outcomes=NEVER_SILENT),
 ]
 
 
