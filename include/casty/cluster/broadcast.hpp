@@ -18,6 +18,7 @@
 #include "casty/actor.hpp"
 #include "casty/cluster/members.hpp"
 #include "casty/cluster/system.hpp"
+#include "casty/meta/copyable.hpp"
 #include "casty/runtime/receptionist.hpp"
 
 namespace casty {
@@ -298,7 +299,7 @@ class broadcast_ref {
   /// Sends a copy to the actor of each member. From one sender, messages arrive in order. A member
   /// takes part as soon as this node knows its actor: see `receptionist`.
   template <class Message>
-    requires accepts<Protocol, Message> && std::is_copy_constructible_v<Message>
+    requires accepts<Protocol, Message> && meta::is_copyable<Message>
   void tell(const Message& message) const {
     broadcaster_.tell(detail::broadcast_tell<Protocol>{[message](const actor_ref<Protocol>& actor) {
       // Unlike `tell`, this never throws for a full mailbox.

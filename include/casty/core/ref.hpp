@@ -27,8 +27,8 @@ struct narrowing<meta::type_list<Parts...>, Whole> {
   static constexpr std::uint16_t step[] = {meta::index_of<Whole, Parts>...};
 
   static constexpr bool identical() {
-    unsigned position = 0;
-    return ((meta::index_of<Whole, Parts> == position++) && ...);
+    return std::is_same_v<std::integer_sequence<unsigned, meta::index_of<Whole, Parts>...>,
+                          std::make_integer_sequence<unsigned, sizeof...(Parts)>>;
   }
   static std::uint32_t first() {
     static const std::uint32_t number = intern_table(0, step, sizeof...(Parts));
@@ -58,7 +58,7 @@ class actor_ref {
   /// Narrows a ref: `Whole` accepts every message of `Protocol`.
   /// @cost  Free if the messages of `Protocol` are the first ones of `Whole`, in the same order.
   ///        Otherwise one load; narrowing a ref a second time needs a table lookup.
-  template <class Whole>
+  template <class Whole, class Part = Protocol, detail::if_defined<Whole, Part> = 0>
     requires(!std::is_same_v<Whole, Protocol>) && part_of<Protocol, Whole>
   actor_ref(const actor_ref<Whole>& whole)
       : to_(detail::narrowing<messages_of<Protocol>, messages_of<Whole>>::apply(whole.to_)) {}

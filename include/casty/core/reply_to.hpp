@@ -39,7 +39,7 @@ class reply_to {
   reply_to(ignored_t) noexcept : reply_to(nullptr, 0, nobody) {}
 
   /// Sends the reply to `actor`, as an ordinary message that its protocol accepts.
-  template <class Protocol>
+  template <class Protocol, detail::if_defined_or<Protocol, Reply> = 0>
     requires accepts<Protocol, Reply>
   reply_to(const actor_ref<Protocol>& actor) {
     const detail::actor_handle to = detail::ref_access::get(actor_ref<Reply>(actor));

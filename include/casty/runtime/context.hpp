@@ -8,6 +8,7 @@
 
 #include "casty/core/behavior.hpp"
 #include "casty/core/terminated.hpp"
+#include "casty/meta/copyable.hpp"
 #include "casty/runtime/ask.hpp"
 #include "casty/runtime/detail/mapped_pipe.hpp"
 #include "casty/runtime/log.hpp"
@@ -103,8 +104,8 @@ class child_range {
 };
 
 /// Gives an actor access to itself and to its system. Handlers receive it as `ctx`. It is valid
-/// during the call of the handler; in coroutines and in a `setup` it is valid until the actor
-/// stops.
+/// during the call of the handler. It is valid until the actor stops in a `setup`, in a coroutine,
+/// and in a handler that returns a behavior or a state.
 ///
 /// @thread  Only the thread of the actor.
 template <class Protocol>
@@ -299,7 +300,7 @@ class actor_context {
   ///
   /// @throws  `casty::error` with bad_argument if `span` is under a microsecond.
   template <class Message>
-    requires accepts<Protocol, Message> && std::is_copy_constructible_v<Message>
+    requires accepts<Protocol, Message> && meta::is_copyable<Message>
   void set_receive_timeout(duration span, const Message& message) {
     detail::set_receive_timeout(actor_, detail::timer_plan{{},
                                                            detail::self_of(actor_),
@@ -309,7 +310,7 @@ class actor_context {
   }
   template <class NotACopyableMessageOfProtocol>
     requires(!accepts<Protocol, NotACopyableMessageOfProtocol> ||
-             !std::is_copy_constructible_v<NotACopyableMessageOfProtocol>)
+             !meta::is_copyable<NotACopyableMessageOfProtocol>)
   void set_receive_timeout(duration span, const NotACopyableMessageOfProtocol&) = delete;
   void cancel_receive_timeout() noexcept { detail::cancel_receive_timeout(actor_); }
 

@@ -9,6 +9,7 @@
 
 #include "casty/core/behaviors.hpp"
 #include "casty/core/detail/type_key.hpp"
+#include "casty/meta/copyable.hpp"
 #include "casty/runtime/ask.hpp"
 #include "casty/runtime/context.hpp"
 #include "casty/runtime/events.hpp"
@@ -88,7 +89,8 @@ class actor_system {
   ///
   /// @param name  Unique among running actors without a parent; see `actor_context::spawn`.
   /// @throws      `casty::error` with name_taken, bad_name or system_terminated. With bad_behavior
-  ///              if `first` is `same`, `unhandled` or `restart`.
+  ///              if `first` is `same`, `unhandled` or `restart`. With unavailable if the thread of
+  ///              a blocking actor cannot be started.
   template <class Protocol>
   actor_ref<Protocol> spawn(behavior<Protocol> first, std::string_view name,
                             const spawn_options& options = {}) {
@@ -171,21 +173,21 @@ class actor_system {
   ///
   /// @throws  `casty::error` with bad_argument if `interval` is under a microsecond.
   template <class Protocol, class Message>
-    requires accepts<Protocol, Message> && std::is_copy_constructible_v<Message>
+    requires accepts<Protocol, Message> && meta::is_copyable<Message>
   void tick(std::string_view key, const actor_ref<Protocol>& to, const Message& message,
             duration interval) {
     detail::set_timer_again(services_, key, to, message, interval);
   }
   /// The same for an entity. Each message starts the entity if it does not run.
   template <class Protocol, class Message>
-    requires accepts<Protocol, Message> && std::is_copy_constructible_v<Message>
+    requires accepts<Protocol, Message> && meta::is_copyable<Message>
   void tick(std::string_view key, const entity_ref<Protocol>& to, const Message& message,
             duration interval) {
     to.tick_from(services_, key, message, interval);
   }
   template <template <class> class Ref, class Protocol, class NotACopyableMessageOfProtocol>
     requires(!accepts<Protocol, NotACopyableMessageOfProtocol> ||
-             !std::is_copy_constructible_v<NotACopyableMessageOfProtocol>)
+             !meta::is_copyable<NotACopyableMessageOfProtocol>)
   void tick(std::string_view key, const Ref<Protocol>& to, const NotACopyableMessageOfProtocol&,
             duration interval) = delete;
   /// Cancels a `schedule` or `tick`. Does nothing if there is none with this key.

@@ -8,6 +8,7 @@
 
 #include "casty/core/duration.hpp"
 #include "casty/core/ref.hpp"
+#include "casty/meta/copyable.hpp"
 
 namespace casty {
 
@@ -108,13 +109,13 @@ class actor_timers {
   ///
   /// @throws  `casty::error` with bad_argument if `interval` is under a microsecond.
   template <class Message>
-    requires accepts<Protocol, Message> && std::is_copy_constructible_v<Message>
+    requires accepts<Protocol, Message> && meta::is_copyable<Message>
   void every(std::string_view key, const Message& message, duration interval) {
     detail::set_timer_again(owner_, key, self_, message, interval);
   }
   template <class NotACopyableMessageOfProtocol>
     requires(!accepts<Protocol, NotACopyableMessageOfProtocol> ||
-             !std::is_copy_constructible_v<NotACopyableMessageOfProtocol>)
+             !meta::is_copyable<NotACopyableMessageOfProtocol>)
   void every(std::string_view key, const NotACopyableMessageOfProtocol&, duration) = delete;
 
   /// Cancels a timer. Returns false if there is none with this key.

@@ -4,7 +4,6 @@
 /// Includes cereal.
 #pragma once
 
-#include <array>
 #include <type_traits>
 
 #include "casty/wire/archive.hpp"
@@ -47,14 +46,7 @@ consteval auto flaw_of();
 
 template <class... Flaws>
 consteval auto first_flaw_among() {
-  constexpr std::array<bool, sizeof...(Flaws) + 1> is_flaw{!__is_same(Flaws, no_flaw)..., true};
-  constexpr unsigned first = [](const bool* each) {
-    unsigned position = 0;
-    while (!each[position]) {
-      ++position;
-    }
-    return position;
-  }(is_flaw.data());
+  constexpr unsigned first = meta::first_true<!__is_same(Flaws, no_flaw)...>();
   return meta::at<meta::type_list<Flaws..., no_flaw>, first>{};
 }
 
@@ -89,7 +81,10 @@ consteval no_flaw flaw_of_fields(meta::type_list<>) {
 template <class To, class Ref, class Owner, unsigned Position, class... Above>
 consteval auto flaw_of_ref() {
   using accepted = typename shape<Ref>::protocol;
-  if constexpr (marked_local<accepted>) {
+  if constexpr (!requires { sizeof(accepted); }) {
+    static_assert(!casty::detail::match_declared<accepted, Owner>());  // gives a warning
+    return flaw_at<Owner, Position, Ref>{};
+  } else if constexpr (marked_local<accepted>) {
     return flaw_at<Owner, Position, marked_as_local<accepted>>{};
   } else {
     return detail::flaw_of_parts<To, Owner, Position, Above..., Ref>(messages_of<accepted>{});

@@ -5,7 +5,6 @@
 /// excluded by trial initializations before the fields are bound.
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <string_view>
 #include <type_traits>
@@ -31,10 +30,8 @@ Diagnostic<Owner, field<Position>, Type> explain(found_flaw<Diagnostic, Owner, P
 
 // The position of the first value that is true, from 1. The result is 0 if there is none.
 template <bool... Values>
-inline constexpr unsigned first_true = [] {
-  unsigned position = 0;
-  return ((++position, Values) || ...) ? position : 0;
-}();
+inline constexpr unsigned first_position =
+    (meta::first_true<Values...>() + 1) % (sizeof...(Values) + 1);
 
 // g++ spells the name "<unnamed union>", and clang "(anonymous union at FILE)".
 template <class Type>
@@ -131,8 +128,8 @@ concept holds_constant = std::is_const_v<Field> && !std::is_empty_v<Field>;
 // The first reference among the declared types, or also the first constant.
 template <class Aggregate, bool TakesConstants, class... Fields>
 consteval auto flaw_of_declarations(meta::type_list<Fields...> /*declared*/) {
-  constexpr unsigned at =
-      first_true<(std::is_reference_v<Fields> || (!TakesConstants && holds_constant<Fields>))...>;
+  constexpr unsigned at = first_position<(std::is_reference_v<Fields> ||
+                                          (!TakesConstants && holds_constant<Fields>))...>;
   if constexpr (at != 0) {
     return found_flaw<field_cannot_be_assigned, Aggregate, at,
                       meta::at<meta::type_list<Fields...>, at - 1>>{};
@@ -197,7 +194,7 @@ struct one_by_reference<std::integer_sequence<unsigned, Before...>> {
 
 template <class Aggregate, unsigned... Positions>
 consteval unsigned find_bit_field(std::integer_sequence<unsigned, Positions...> /*all*/) {
-  return first_true<!meta::detail::declarations_of<
+  return first_position<!meta::detail::declarations_of<
       Aggregate, one_by_reference<std::make_integer_sequence<unsigned, Positions>>>::passes...>;
 }
 
