@@ -96,7 +96,7 @@ class behavior_kit : public detail::kit_base {
  public:
   /// Starts the actor as "/user/subject", and runs its setup.
   explicit behavior_kit(behavior<Protocol> first, std::uint64_t seed = 1)
-      : kit_base(seed), self_(system().spawn(std::move(first), "subject")) {
+      : kit_base(seed), self_(detail::spawn_local(system(), std::move(first), "subject")) {
     begin(self_);
   }
   /// Starts the actor in an existing system, which must outlive the kit. Use this if the behavior
@@ -145,6 +145,13 @@ class behavior_kit : public detail::kit_base {
     requires casty::detail::can_ask<Message, Protocol>
   result<typename casty::detail::reply_or_none<Message>::type> ask(Fields&&... fields) {
     auto reply = system().template ask<Message>(self_, std::forward<Fields>(fields)...).wait();
+    run_until_idle();
+    return reply;
+  }
+  /// The same for the request that `make` returns. `make` receives the `reply_to` as its argument.
+  template <class Make, casty::detail::if_takes_reply<Make> = 0>
+  auto ask(Make make) {
+    auto reply = system().ask(self_, std::move(make)).wait();
     run_until_idle();
     return reply;
   }

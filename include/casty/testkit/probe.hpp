@@ -147,13 +147,14 @@ class probe : public detail::probe_base {
  public:
   explicit probe(test_system& system, std::string_view name = {})
       : probe_base(system),
-        ref_(system.spawn(detail::taking_all<Protocol>(messages_of<Protocol>{}, arrived_), name)) {
+        ref_(detail::spawn_local(
+            system, detail::taking_all<Protocol>(messages_of<Protocol>{}, arrived_), name)) {
     system.set_aside(ref_);
   }
   ~probe() { system_.stop(ref_); }
 
   [[nodiscard]] const actor_ref<Protocol>& ref() const noexcept { return ref_; }
-  template <class Part>
+  template <class Part, casty::detail::if_defined<Part> = 0>
     requires part_of<Part, Protocol>
   operator actor_ref<Part>() const {
     return ref_;

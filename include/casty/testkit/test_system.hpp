@@ -101,6 +101,14 @@ class seeded_scheduler final : public stepped_scheduler {
 
 namespace detail {
 
+// A test system is no node, so its named actors need no code that serializes their messages.
+template <class Protocol>
+[[nodiscard]] actor_ref<Protocol> spawn_local(actor_system& system, behavior<Protocol> first,
+                                              std::string_view name) {
+  return casty::detail::ref_access::make<Protocol>(
+      casty::detail::spawn_top(casty::detail::services_of(system), std::move(first), name, {}));
+}
+
 class effect_recorder;
 
 // Describes the difference if the counts do not add up; empty if they do.
