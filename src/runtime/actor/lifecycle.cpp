@@ -18,6 +18,9 @@
 namespace casty::detail {
 
 void request_stop(const actor_handle& actor) noexcept {
+  if (actor.actor == nullptr) {  // the target of some dead letters
+    return;
+  }
   worker* worker = worker::current();
   if (worker != nullptr && worker->running != nullptr && worker->system.effects != nullptr) {
     if (effect_sink* sink = sink_of(worker->system, handle_of(worker->running))) {

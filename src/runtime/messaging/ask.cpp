@@ -299,7 +299,7 @@ void end_by_timeout(worker& worker, ask_state* block) noexcept {
   cell* actor = block->head.actor;
   const ask_phase phase = block->phase;
   block->phase = ask_phase::expired;
-  if (phase == ask_phase::awaited) {
+  if (phase == ask_phase::awaited && is_asker_alive(block)) {
     schedule_resume(worker, actor, std::coroutine_handle<>::from_address(block->waiting));
   } else if (phase == ask_phase::piped) {
     end_pipe_by_timeout(worker, block);
