@@ -34,6 +34,15 @@ consteval std::size_t count_of_names() {
   }
 }
 
+// Takes a list, because clang limits a fold to 256 operands.
+consteval std::size_t sum_of_counts(std::initializer_list<std::size_t> counts) {
+  std::size_t sum = 0;
+  for (const std::size_t each : counts) {
+    sum += each;
+  }
+  return sum;
+}
+
 struct names_clash {
   std::size_t first;
   std::size_t second;  // equal to `first` if there is no clash
@@ -42,31 +51,38 @@ struct names_clash {
 template <class... Events>
 consteval names_clash clash_of_names() {
   struct owned {
+    std::uint64_t hash;
     std::string_view name;
     std::size_t owner;
   };
-  std::array<owned, (count_of_names<Events>() + ... + 0)> owned_names{};
-  std::size_t used = 0;
+  constexpr std::size_t count = detail::sum_of_counts({count_of_names<Events>()...});
+  // A hash table with linear probing, so that the work grows linearly. At least half stays free.
+  std::array<owned, 2 * count + 1> table{};
+  std::array<bool, 2 * count + 1> is_used{};
+  names_clash clash{0, 0};
   std::size_t owner = 0;
+  const auto add_name = [&](std::string_view name) {
+    const std::uint64_t hash = wire::fingerprint_of_text(name);
+    std::size_t at = hash % table.size();
+    for (; is_used[at]; at = (at + 1) % table.size()) {
+      if (table[at].hash == hash && table[at].name == name && clash.first == clash.second) {
+        clash = {table[at].owner, owner};
+      }
+    }
+    is_used[at] = true;
+    table[at] = {hash, name, owner};
+  };
   const auto add = [&]<class Event>() {
-    owned_names[used++] = {wire::name_of<Event>, owner};
+    add_name(wire::name_of<Event>);
     if constexpr (requires { schema<Event>::former_names; }) {
       for (const std::string_view former : schema<Event>::former_names) {
-        owned_names[used++] = {former, owner};
+        add_name(former);
       }
     }
-    ++owner;
+    return ++owner;
   };
-  (add.template operator()<Events>(), ...);
-  for (std::size_t item = 0; item < owned_names.size(); ++item) {
-    for (std::size_t other = item + 1; other < owned_names.size(); ++other) {
-      if (owned_names[item].owner != owned_names[other].owner &&
-          owned_names[item].name == owned_names[other].name) {
-        return {owned_names[item].owner, owned_names[other].owner};
-      }
-    }
-  }
-  return {0, 0};
+  (void)std::initializer_list<std::size_t>{add.template operator()<Events>()...};
+  return clash;
 }
 
 template <class Events>

@@ -16,6 +16,7 @@
 #include "casty/core/behaviors.hpp"
 #include "casty/core/detail/diagnostic.hpp"
 #include "casty/persistence/detail/entity.hpp"
+#include "casty/persistence/detail/lost_fields_log.hpp"
 #include "casty/persistence/event_names.hpp"
 #include "casty/persistence/event_sourcing.hpp"
 #include "casty/persistence/journal.hpp"
@@ -141,14 +142,21 @@ struct event_dispatch<OnEvent, meta::type_list<Events...>> {
 
   [[nodiscard]] task<void> operator()(const positioned_event& placed) const {
     task<void> started = task_access::without_frame<void>();
-    if ((take_as<Events>(placed, placed.event, started) || ...)) {
+    if (take(placed, placed.event, started)) {
       return started;
     }
     if (const auto renamed = detail::respell_event(placed.event, spelled_events<Events...>,
                                                    unknown_events::skipped)) {
-      (void)(take_as<Events>(placed, *renamed, started) || ...);
+      (void)take(placed, *renamed, started);
     }
     return started;
+  }
+  [[nodiscard]] bool take(const positioned_event& placed, const stored_value& stored,
+                          task<void>& started) const {
+    bool is_found = false;  // a list, because clang limits a fold to 256 operands
+    (void)std::initializer_list<bool>{
+        (is_found = is_found || take_as<Events>(placed, stored, started))...};
+    return is_found;
   }
   template <class Event>
   [[nodiscard]] bool take_as(const positioned_event& placed, const stored_value& stored,
@@ -233,10 +241,13 @@ class projector {
 
  private:
   [[nodiscard]] task<void> take_page(const event_stream_page& page) {
+    const event_dispatch<OnEvent> dispatch{parts_->on_event, parts_->ignores_new_fields};
+    const logger log = actor_context<projection_step>(self_).log();
     std::size_t handled = 0;
     try {
       for (const positioned_event& each : page.events) {
-        auto handling = event_dispatch<OnEvent>{parts_->on_event, parts_->ignores_new_fields}(each);
+        auto handling =
+            losses_.watch(log, each.entity, each.event.type, [&] { return dispatch(each); });
         if (task_access::has_frame(handling)) {
           co_await handling;
         }
@@ -261,6 +272,7 @@ class projector {
   std::uint64_t stored_;  // by `on_page`, unless it has thrown
   std::shared_ptr<page_size> size_;
   projection_retries retries_;
+  lost_fields_log losses_;
 };
 
 }  // namespace detail

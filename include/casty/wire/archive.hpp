@@ -29,6 +29,7 @@
 #include "casty/wire/archive_classes.hpp"  // IWYU pragma: export
 #include "casty/wire/bytes.hpp"
 #include "casty/wire/detail/special_values.hpp"
+#include "casty/wire/detail/lost_fields.hpp"
 #include "casty/wire/detail/times.hpp"
 #include "casty/wire/elements.hpp"
 #include "casty/wire/hash_tables.hpp"
@@ -242,6 +243,11 @@ void save(output_archive& archive, const Struct& value) {
 }
 template <derived_layout Struct>
 void load(input_archive& archive, Struct& value) {
+  if constexpr (detail::was_stored_empty<Struct>) {
+    if (detail::skip_lost_fields(archive, meta::type_name<Struct>)) {
+      return;
+    }
+  }
   std::uint64_t left = archive.read_fields(member_count<Struct>);
   detail::with_members(value, detail::field_reader{archive, left});
   if (left != 0) [[unlikely]] {

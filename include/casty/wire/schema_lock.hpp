@@ -97,11 +97,12 @@ inline constexpr locked_type locked_as_stored<Type>{true, is_exact<Type>, &wire:
 template <bool IsStored, class... Types>
 void lock_types(locked_program& program, meta::type_list<Types...> /*types*/) {
   if constexpr (IsStored) {
-    (program.types.push_back(&locked_as_stored<Types>), ...);
+    program.types.insert(program.types.end(), {&locked_as_stored<Types>...});
   } else {
-    (program.types.push_back(&locked_as_sent<Types>), ...);
+    program.types.insert(program.types.end(), {&locked_as_sent<Types>...});
   }
-  (detail::describe<Types>(program), ...);
+  // A list, because clang limits a fold to 256 operands.
+  (void)std::initializer_list<int>{(detail::describe<Types>(program), 0)...};
 }
 
 template <class Protocol>

@@ -77,7 +77,9 @@ restart after_restart(const std::optional<casty::snapshot_policy>& snapshots = {
     }
   }
   seen.applied_events = 0;
-  const auto record = [&seen](const casty::log_line& line) { seen.warnings.emplace_back(line.text); };
+  const auto record = [&seen](const casty::log_line& line) {
+    seen.warnings.emplace_back(line.text);
+  };
   casty::testkit::test_system system(1, {.log = casty::log_level::warning, .log_to = record});
   for (const char* const id : {"coffee", "tea"}) {
     seen.best = system.ask<Offer>(system.spawn(book.stored_in(journal, id, snapshots)), 0).get();

@@ -88,7 +88,9 @@ class entity_shell : public entity_base {
   template <class... All>
   [[nodiscard]] bool replay_any(const stored_value& stored, std::uint64_t sequence,
                                 meta::type_list<All...> /*events*/) {
-    if ((replay_as<All>(stored, sequence) || ...)) {
+    bool is_found = false;  // a list, because clang limits a fold to 256 operands
+    (void)std::initializer_list<bool>{(is_found = is_found || replay_as<All>(stored, sequence))...};
+    if (is_found) {
       return true;
     }
     const auto renamed =
