@@ -1294,6 +1294,7 @@ test(
 )
 
 subdir('compile_fail')
+subdir('generated')
 subdir('install')
 
 test(

@@ -105,6 +105,10 @@ template <class Type>
   requires serializable<Type> || sendable<Type>
 inline constexpr type_label label_of{detail::label_name_of<Type>, version_of<Type>,
                                      description_of<Type>};
+// A part of such a type has no portable name. `sizeof` gives the error that names the field.
+template <serializable Type>
+  requires(!sendable<Type>)
+inline constexpr type_label label_of<Type>{{}, sizeof(explain(detail::stored_flaw<Type>{})), {}};
 
 /// True if bytes with the name `name` contain a `Type`, in its current or an earlier version.
 template <class Type>
@@ -208,7 +212,9 @@ template <serializable Type>
 template <serializable Type>
 [[nodiscard]] Type decode_stored(const type_label& stored, byte_view from, bool* has_skipped) {
   constexpr detail::origin storage = detail::origin::storage;
-  if (stored.version == version_of<Type>) {
+  if constexpr (!sendable<Type>) {
+    // `label_of` gives the error.
+  } else if (stored.version == version_of<Type>) {
     const detail::stored_plan plan(stored, label_of<Type>, is_exact<Type> ? nullptr : has_skipped);
     return detail::decode_with<Type>(from, plan.missing, storage, plan.fields.get());
   } else if constexpr (upcasted<Type>) {

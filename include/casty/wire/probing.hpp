@@ -42,7 +42,21 @@ void save(output&, const cereal::SizeTag<Size>&);
 template <class Number>
 void save(output&, const cereal::BinaryData<Number>&);
 
+struct decoy {};
+
 }  // namespace probing
+}  // namespace casty::wire
+
+// A class with a conversion operator template converts to `std::monostate`, whose function in
+// cereal writes nothing. This declaration makes that call ambiguous, so it does not count.
+namespace cereal {
+template <class Archive>
+  requires casty::wire::own_archive<Archive> ||
+               std::is_same_v<Archive, casty::wire::probing::output>
+void CEREAL_SERIALIZE_FUNCTION_NAME(Archive&, const casty::wire::probing::decoy&) = delete;
+}  // namespace cereal
+
+namespace casty::wire {
 
 namespace detail {
 

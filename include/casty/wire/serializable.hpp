@@ -13,6 +13,11 @@
 #include "casty/wire/members.hpp"
 #include "casty/wire/schema.hpp"
 
+namespace boost::serialization {
+template <class Value>
+class nvp;
+}  // namespace boost::serialization
+
 namespace casty {
 
 namespace wire::detail {
@@ -128,6 +133,16 @@ inline constexpr bool has_constant_part = false;
 template <class... Parts>
 inline constexpr bool has_constant_part<meta::type_list<Parts...>> = (holds_constant<Parts> || ...);
 
+// The `serialize` of a number of Boost.Multiprecision is for Boost.Serialization. It compiles with
+// cereal only if the program has added a function for `nvp`.
+template <class Type>
+concept needs_boost_archive =
+    requires { typename Type::backend_type; } &&
+    meta::detail::pretty<Type>().starts_with("boost::multiprecision::") &&
+    !cereal::traits::is_specialized<Type, output_archive>::value &&
+    !cereal::traits::is_output_serializable<boost::serialization::nvp<typename Type::backend_type>,
+                                            output_archive>::value;
+
 // A struct whose fields are found by counting and binding them.
 template <class Type>
 concept plain_aggregate = derived_layout<Type> && !adapted_for_hana<Type>;
@@ -189,7 +204,9 @@ consteval auto flaw_of_shaped() {
     if constexpr (makes_stored_parts<Type> && std::is_same_v<in_store, no_flaw>) {
       return detail::flaw_of_parts<To, Owner, Position, Above..., Type>(parts{});
     } else {
-      return flaw_at<Owner, Position, Type>{};
+      using of_part = decltype(detail::flaw_of_parts<To, Owner, Position, Above..., Type>(parts{}));
+      return std::conditional_t<std::is_same_v<of_part, no_flaw>, flaw_at<Owner, Position, Type>,
+                                of_part>{};
     }
   } else {
     return detail::flaw_of_parts<To, Owner, Position, Above..., Type>(parts{});
@@ -215,7 +232,7 @@ consteval auto flaw_of() {
   } else if constexpr (derived_layout<Type>) {
     using of_struct = decltype(detail::flaw_of_struct<To, Type, Above...>());
     return typename seen_from<Owner, Position, of_struct>::type{};
-  } else if constexpr (!known_to_cereal<Type>) {
+  } else if constexpr (!known_to_cereal<Type> || needs_boost_archive<Type>) {
     return flaw_at<Owner, Position, Type>{};
   } else if constexpr (To::is_read && !readable_by_cereal<Type>) {
     return flaw_at<Owner, Position, without_load_function<Type>>{};

@@ -38,11 +38,20 @@ struct Opened {
   int mode;
   char path[256];
 };
+struct Id {
+  explicit Id(int number);
+};
+struct OpenedBy {
+  Id file;
+  char path[256];
+  Id user;
+};
 
 TEST_CASE("wire/detail/aggregate_flaws: a field that cannot be bound is found by its position") {
   CHECK(is_refused_at<Flags, 2, casty::bit_field_or_packed>);
   CHECK(is_refused_at<LateFlags, 14, casty::bit_field_or_packed>);
   CHECK(is_refused_at<Input, 2, casty::anonymous_union>);
+  CHECK(is_refused_at<OpenedBy, 2, casty::built_in_array>);
   CHECK(is_refused_at<Opened, 2, casty::built_in_array>);
 }
 

@@ -130,12 +130,23 @@ template <class Aggregate, bool TakesConstants, class... Fields>
 consteval auto flaw_of_declarations(meta::type_list<Fields...> /*declared*/) {
   constexpr unsigned at = first_position<(std::is_reference_v<Fields> ||
                                           (!TakesConstants && holds_constant<Fields>))...>;
+  constexpr unsigned volatile_at = first_position<std::is_volatile_v<Fields>...>;
   if constexpr (at != 0) {
     return found_flaw<field_cannot_be_assigned, Aggregate, at,
                       meta::at<meta::type_list<Fields...>, at - 1>>{};
+  } else if constexpr (volatile_at != 0 && !TakesConstants) {
+    return flaw_at<Aggregate, volatile_at, meta::at<meta::type_list<Fields...>, volatile_at - 1>>{};
   } else {
     return no_flaw{};
   }
+}
+
+// For an aggregate that no number of values initializes. Braces in the place of its large array do.
+// Each trial takes time, so the search covers only `Few` fields before and after the array.
+template <class Aggregate, class Values, unsigned... Few>
+consteval unsigned find_large_array(std::integer_sequence<unsigned, Few...> /*few*/) {
+  using counts = std::integer_sequence<unsigned, Few...>;
+  return first_position<meta::detail::is_array_at<Aggregate, Values, Few>(counts{})...>;
 }
 
 // The count has failed or ended early. The reason is a reference to a variable, or the size.
@@ -144,8 +155,11 @@ consteval auto flaw_of_uncounted() {
   using values = decltype(meta::detail::list_initializers<Aggregate, any_value_or_variable>());
   using unknown = flaw_at<Aggregate, 0, unknown_fields_of<Aggregate>>;
   if constexpr (values::count == meta::uncountable &&
-                !meta::detail::takes_values<Aggregate, std::integer_sequence<unsigned>>) {
-    return unknown{};  // no trial would succeed
+                !meta::detail::takes_values<
+                    Aggregate, std::make_integer_sequence<unsigned, meta::uncountable>>) {
+    constexpr unsigned at =
+        detail::find_large_array<Aggregate, values>(std::make_integer_sequence<unsigned, 16>{});
+    return std::conditional_t<at == 0, unknown, flaw_at<Aggregate, at, built_in_array>>{};
   } else if constexpr (constexpr auto found = detail::flaw_of_values<Aggregate, values>();
                        !std::is_same_v<decltype(found), const no_flaw>) {
     return found;
