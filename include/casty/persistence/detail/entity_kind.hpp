@@ -37,7 +37,8 @@ struct entity_code {
 template <class State, class Events, class Commands, class... Calls>
 inline constexpr std::array<wire::detail::named_value, 0> names_of_entity = {};
 template <class State, class... Events, class... Commands, class... Calls>
-inline constexpr std::array
+inline constexpr std::array<wire::detail::named_value,
+                            1 + sizeof...(Events) + sizeof...(Commands) + sizeof...(Calls)>
     names_of_entity<State, meta::type_list<Events...>, meta::type_list<Commands...>, Calls...>{
         wire::detail::as_named<State>, wire::detail::as_named<Events>...,
         wire::detail::as_named<Commands>..., wire::detail::as_named<Calls>...};

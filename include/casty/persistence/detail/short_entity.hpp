@@ -81,7 +81,8 @@ class short_entity final
   }
   template <class... Messages>
   [[nodiscard]] static command_table table_of(meta::type_list<Messages...> listed) noexcept {
-    static constexpr std::array handlers{handler_of<Messages>()...};
+    static constexpr std::array<command_handler, sizeof...(Messages)> handlers{
+        handler_of<Messages>()...};
     return {handlers, detail::reminder_readers(listed)};
   }
 
@@ -101,7 +102,10 @@ class short_entity final
       self.call(ctx, message);
     } else {
       using reply_type = reply_of<Message>;
-      const taken_reply<reply_type> asker(meta::field_at<reply_at<Message>>(message));
+      // The message is bound as a constant, so that it may have bit fields.
+      const auto& field = meta::field_at<reply_at<Message>>(std::as_const(message));
+      using declared = meta::at<meta::fields<Message>, reply_at<Message>>;
+      const taken_reply<reply_type> asker(const_cast<declared&>(field));
       if constexpr (std::is_void_v<typename rules::template form<Message>::result>) {
         self.call(ctx, message);
         asker.tell(done{});

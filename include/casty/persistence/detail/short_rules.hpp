@@ -5,6 +5,7 @@
 #include <type_traits>
 
 #include "casty/core/detail/diagnostic.hpp"
+#include "casty/meta/copyable.hpp"
 #include "casty/persistence/entity_context.hpp"
 #include "casty/persistence/event_sourcing.hpp"
 
@@ -66,7 +67,30 @@ struct watched_request_is_not_in_the_protocol : detail::diagnostic {
                 "add the request to the protocol");
 };
 
+// diagnostic
+/// Diagnostic for a state that cannot be copied. Each entity starts with a copy of that state.
+template <class State>
+struct entity_state_must_be_copyable : detail::diagnostic {
+  static_assert(detail::is_free_of<entity_state_must_be_copyable>,
+                "casty::behaviors::entity: the state cannot be copied; hold its parts by value, "
+                "or give it a copy constructor and a copy assignment");
+};
+
+// diagnostic
+/// Diagnostic for a request whose fields cannot be listed, so that an entity cannot send its reply.
+template <class Request>
+struct entity_cannot_reach_the_reply_to_of : detail::diagnostic {
+  static_assert(detail::is_free_of<entity_cannot_reach_the_reply_to_of>,
+                "casty::behaviors::entity: a base class, array or anonymous union hides "
+                "the request's reply_to; move it into a struct, and make that struct a field");
+};
+
 namespace detail {
+
+template <class Message>
+concept hides_its_reply_to =
+    request<Message> &&
+    !std::is_same_v<decltype(wire::detail::flaw_of_shape<Message>()), wire::detail::no_flaw>;
 
 // Tags, as in entity_handlers.hpp. The functions below check the results.
 template <class State>
@@ -175,6 +199,8 @@ struct short_rules<State, Events, handlers_of<Commands, Handlers...>> {
         std::conditional_t<request<Message>, typename reply_or_none<Message>::type, void>;
     if constexpr (is_watch<Message>) {
       return check_watch<typename watch_traits<Message>::request>();
+    } else if constexpr (hides_its_reply_to<Message>) {
+      return complaint<entity_cannot_reach_the_reply_to_of, Message>{};
     } else if constexpr (is_task<returned>) {
       return complaint<entity_handler_cannot_wait_use_call, Message>{};
     } else if constexpr (!serves_as<returned, wanted>) {
@@ -215,7 +241,9 @@ template <class State, class Events, class... Handlers>
 consteval auto check_events(meta::type_list<Handlers...> /*handlers*/) {
   using tag = short_event<State>;
   using stored = decltype(detail::flaw_among(messages_of<Events>{}));
-  if constexpr (!fits<Events, tag, Handlers...>) {
+  if constexpr (!meta::is_copyable<State>) {
+    return complaint<entity_state_must_be_copyable, State>{};
+  } else if constexpr (!fits<Events, tag, Handlers...>) {
     return complaint_of<Events, tag, Handlers...>{};
   } else {
     return typename first_of<

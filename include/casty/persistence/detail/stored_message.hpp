@@ -78,7 +78,8 @@ inline constexpr message_reader reminder_reader<Message> =
 
 template <class... Messages>
 [[nodiscard]] message_readers reminder_readers(meta::type_list<Messages...> /*all*/) noexcept {
-  static constexpr std::array readers{reminder_reader<Messages>...};
+  static constexpr std::array<message_reader, sizeof...(Messages)> readers{
+      reminder_reader<Messages>...};
   return readers;
 }
 
