@@ -16,6 +16,8 @@
 #include <vector>
 
 #include <doctest/doctest.h>
+#include <boost/optional/optional.hpp>
+#include <boost/variant/variant.hpp>
 
 namespace {
 
@@ -112,6 +114,11 @@ static_assert(is_copyable<Fields<std::shared_ptr<Owned>, std::reference_wrapper<
 static_assert(is_copyable<Fields<std::string, const Owned&, Owned&>>);
 static_assert(is_copyable<std::tuple<std::string, Owned&>>);
 static_assert(is_copyable<int> && !is_copyable<std::unique_ptr<int>>);
+
+static_assert(!is_copyable<boost::optional<std::unique_ptr<int>>>);
+static_assert(!is_copyable<boost::variant<int, Owned>>);
+static_assert(is_copyable<boost::optional<Owned&>>);
+static_assert(is_copyable<boost::variant<int, std::string>>);
 
 class Mixin {
  protected:

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -94,6 +95,35 @@ struct Path : std::vector<int> {
   int length = 0;
 };
 struct Numbers : std::vector<int> {};
+struct Orders : std::vector<Order> {};
+struct Index : std::map<int, int> {};
+struct Forest : std::vector<Forest> {};
+struct Bought : WholeOrder {};
+
+template <class Derived>
+struct Identified {
+  int id = 0;
+  template <class Archive>
+  void serialize(Archive& archive) {
+    archive(id);
+  }
+};
+struct Customer : Identified<Customer> {
+  int credit = 0;
+};
+
+struct Ladder {
+  using key_compare = ByPrice;
+  ByPrice order;
+  template <class Archive>
+  void serialize(Archive& archive) {
+    archive(order.is_bid);
+  }
+};
+struct WithArray {
+  BOOST_HANA_DEFINE_STRUCT(WithArray, (int, first));
+  char code[4];
+};
 
 struct Defined {
   BOOST_HANA_DEFINE_STRUCT(Defined, (int, first), (int, second));
@@ -139,6 +169,8 @@ TEST_CASE("wire/guesses: inherited functions are a guess, also private and free 
   CHECK(is_guessed<FromPrivate>);
   CHECK(is_guessed<FromFree>);
   CHECK(is_guessed<Path>);
+  CHECK(is_guessed<Orders>);
+  CHECK(is_guessed<Customer>);
 }
 
 TEST_CASE("wire/guesses: a class with its own functions, or without own fields, is proven") {
@@ -148,12 +180,30 @@ TEST_CASE("wire/guesses: a class with its own functions, or without own fields, 
   CHECK(proven<WholeFree>);
   CHECK(proven<Renamed>);
   CHECK(proven<Numbers>);
+  CHECK(proven<Index>);
+  CHECK(proven<Forest>);
+  CHECK(proven<Bought>);
+  CHECK(proven<Ladder>);
 }
 
 TEST_CASE("wire/guesses: an adaptation for Boost.Hana that leaves out a field is a guess") {
   CHECK(proven<Defined>);
   CHECK(is_guessed<FromDefined>);
   CHECK(is_guessed<HalfAdapted>);
+  CHECK(is_guessed<WithArray>);
+}
+
+struct Database;
+struct Borrows {
+  const Database& database;
+};
+struct Shares {
+  std::shared_ptr<Database> database;
+};
+
+TEST_CASE("wire/guesses: a struct that refers to an incomplete class is refused without an error") {
+  CHECK_FALSE(proven<Borrows>);
+  CHECK_FALSE(proven<Shares>);
 }
 
 }  // namespace guesses_test

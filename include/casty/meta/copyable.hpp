@@ -29,7 +29,8 @@ struct copy_check : std::bool_constant<detail::can_copy<std::remove_cv_t<Type>, 
 constexpr bool copies_its_parts(std::string_view name) noexcept {
   return name.starts_with("std::") || name.starts_with("absl::") ||
          name.starts_with("boost::container::") || name.starts_with("boost::unordered::") ||
-         name.starts_with("boost::circular_buffer<");
+         name.starts_with("boost::circular_buffer<") || name.starts_with("boost::optional<") ||
+         name.starts_with("boost::variant<") || name.starts_with("boost::variant2::");
 }
 
 template <class Type>
@@ -47,9 +48,11 @@ concept holds_elements = requires {
 template <class Type>
 concept is_tuple_like = requires { std::tuple_size<Type>::value; };
 template <class Type>
-concept is_optional_like = requires(const Type& value) { value.has_value(); };
+concept is_optional_like = requires(const Type& value) { value.has_value(); } ||
+                           requires(const Type& value) { value.status().ok(); };
 template <class Type>
-concept is_variant_like = requires(const Type& value) { value.valueless_by_exception(); };
+concept is_variant_like = requires(const Type& value) { value.valueless_by_exception(); } ||
+                          requires(const Type& value) { value.which(); };
 template <class Type>
 concept holds_arguments = is_tuple_like<Type> || is_optional_like<Type> || is_variant_like<Type>;
 

@@ -107,7 +107,9 @@ inline constexpr bool has_note = requires(Occasion*) { noted_type(Note{}); };
 
 template <class Note, class Field>
 consteval auto note_if_ambiguous() {
-  if constexpr (std::is_class_v<Field> && !std::is_convertible_v<any_value, Field>) {
+  if constexpr (!requires { sizeof(Field); }) {
+    return;  // a reference to a class that is only declared
+  } else if constexpr (std::is_class_v<Field> && !std::is_convertible_v<any_value, Field>) {
     if constexpr (!has_note<Note, Field>) {
       (void)write_type_note<Note, std::remove_cv_t<Field>>{};
     }

@@ -30,6 +30,8 @@ template <class Container>
 concept has_comparator_state =
     !std::is_empty_v<typename Container::key_compare> ||
     !std::is_empty_v<typename Container::hasher> || !std::is_empty_v<typename Container::key_equal>;
+template <class Container>
+concept loses_comparator = has_comparator_state<Container> && !declares_a_function<Container>;
 
 // `BOOST_HANA_DEFINE_STRUCT` declares a nested class, which a derived class inherits.
 template <class Struct>
@@ -43,7 +45,7 @@ concept inherits_its_adaptation =
 template <class Struct>
 concept has_unadapted_field =
     std::is_aggregate_v<Struct> && (meta::initializer_count<Struct> > member_count<Struct>) &&
-    std::is_same_v<decltype(detail::flaw_of_shape<Struct>()), no_flaw>;
+    !meta::has_base_class<Struct>;
 
 template <class Type, class Owner, unsigned Position, class... Above>
 consteval auto guess_in();
@@ -92,10 +94,12 @@ consteval auto guess_in() {
     return detail::guess_in<stored_form<Type>, Owner, Position, Above...>();
   } else if constexpr (derived_layout<Type>) {
     return detail::guess_in_struct<Type, Owner, Position, Above...>();
-  } else if constexpr (has_comparator_state<Type>) {
+  } else if constexpr (loses_comparator<Type>) {
     return found_flaw<comparator_is_not_serialized, Owner, Position, Type>{};
   } else if constexpr (shaped<Type>) {
     return detail::guess_among<Owner, Position, 0, Above...>(typename shape<Type>::parts{});
+  } else if constexpr (is_written_as_its_base<Type>) {
+    return detail::guess_in<noted_base<Type>, Owner, Position, Above..., Type>();
   } else if constexpr (inherits_its_functions<Type>) {
     return found_flaw<only_the_base_is_serialized, Owner, Position, Type>{};
   } else {

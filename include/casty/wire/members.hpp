@@ -32,9 +32,11 @@ concept adapted_for_hana = boost::hana::Struct<Type>::value;
 
 /// A struct whose fields casty serializes automatically.
 template <class Type>
-concept derived_layout = std::is_class_v<Type> && !detail::shaped<Type> && !converted<Type> &&
-                         !known_to_cereal<Type> &&
-                         (adapted_for_hana<Type> || std::is_aggregate_v<Type>);
+concept derived_layout =
+    std::is_class_v<Type> && !detail::shaped<Type> && !converted<Type> &&
+    (std::is_aggregate_v<Type> || adapted_for_hana<Type>) &&
+    // Last, because cereal's test does not compile for a `shared_ptr` to an incomplete class.
+    !known_to_cereal<Type>;
 
 namespace detail {
 

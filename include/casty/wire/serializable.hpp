@@ -270,8 +270,9 @@ namespace detail {
 // A value is stored with its schema, so each struct in it needs a name, as in a message.
 template <class Type>
 using stored_flaw = flaw<Type, std::conditional_t<serializable<Type>, to_node, to_store>>;
+// `sendable` is first, because it refuses a `shared_ptr` to an incomplete class without an error.
 template <class Type>
-concept storable = serializable<Type> && sendable<Type>;
+concept storable = sendable<Type> && serializable<Type>;
 
 // These also accept constant fields, and classes that only have a `save`.
 template <class Type>

@@ -21,6 +21,10 @@ inline constexpr std::size_t source_ref_bytes = 2048;
 // The links of an entry of a list, set or map, and the header of its allocation.
 inline constexpr std::size_t source_entry_bytes = 48;
 
+template <class Type>
+concept has_visible_fields = !wire::detail::marked_local<Type> && wire::derived_layout<Type> &&
+                             !wire::detail::has_odd_shape<Type>;
+
 // The bytes that `value` owns outside of itself. A class with hidden content fills a batch.
 template <class Type>
 [[nodiscard]] std::size_t owned_bytes(const Type& value) {
@@ -57,7 +61,7 @@ template <class Type>
     std::visit(add, value);
   } else if constexpr (kind == "tuple") {
     std::apply(add, value);
-  } else if constexpr (wire::derived_layout<Type> && !wire::detail::has_odd_shape<Type>) {
+  } else if constexpr (has_visible_fields<Type>) {
     wire::for_each_member(value, add);
   } else if constexpr (!std::is_trivially_copyable_v<Type>) {
     bytes = source_batch_bytes;

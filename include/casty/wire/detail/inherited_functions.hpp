@@ -94,7 +94,8 @@ concept win_against = requires(probing::output& archive, const probing::output& 
 
 }  // namespace rivals
 
-// A base such as `Reflected<Order>` knows the class that derives from it.
+// A base such as `Reflected<Order>` knows the class that derives from it. A base with fields,
+// such as `Identified<Order>`, may write only those fields.
 template <class Base, class Type>
 inline constexpr bool is_template_of = false;
 template <template <class...> class Base, class... Arguments, class Type>
@@ -103,8 +104,9 @@ inline constexpr bool is_template_of<Base<Arguments...>, Type> =
 
 // All fields of a class with standard layout are declared in one class of its hierarchy.
 template <class Base, class Type>
-concept reaches_fields_of = std::is_same_v<Base, Type> || is_template_of<Base, Type> ||
-                            (std::is_standard_layout_v<Type> && !std::is_empty_v<Base>);
+concept reaches_fields_of =
+    std::is_same_v<Base, Type> || (is_template_of<Base, Type> && std::is_empty_v<Base>) ||
+    (std::is_standard_layout_v<Type> && !std::is_empty_v<Base>);
 
 template <class Type, member_form Form, class... Version>
 concept has_member =
@@ -123,6 +125,44 @@ concept has_any_member = has_member<Type, Form> || has_member<Type, Form, std::u
 template <class Type, member_form Form>
 concept has_whole_member =
     has_any_member<Type, Form> && reaches_fields_of<declaring_class<Type, Form>, Type>;
+
+template <class Type, member_form Form>
+concept declares_member =
+    has_any_member<Type, Form> && std::is_same_v<declaring_class<Type, Form>, Type>;
+template <class Type>
+concept declares_a_function =
+    declares_member<Type, member_form::serialize> || declares_member<Type, member_form::save> ||
+    declares_member<Type, member_form::save_minimal>;
+
+// Initializes a base class of `Derived`, and notes the type of that base.
+template <class Derived>
+struct base_finder {
+  using note = meta::detail::type_note<base_finder, 0>;
+
+  template <class Base>
+  static consteval auto note_base() {
+    if constexpr (!meta::detail::has_note<note, Base>) {
+      (void)meta::detail::write_type_note<note, Base>{};
+    }
+  }
+  template <class Base>
+    requires(std::is_base_of_v<Base, Derived> && !std::is_same_v<const Base, const Derived> &&
+             requires { note_base<Base>(); })
+  operator Base() const&& noexcept {
+    __builtin_unreachable();
+  }
+};
+template <class Type>
+using noted_base =
+    std::remove_cv_t<typename decltype(noted_type(typename base_finder<Type>::note{}))::type>;
+
+/// An aggregate that adds neither a field nor a serialization function to its `noted_base`.
+template <class Type>
+concept is_written_as_its_base =
+    std::is_class_v<Type> && std::is_aggregate_v<Type> && !declares_a_function<Type> &&
+    rivals::win_against<Type> && rivals::win_against<Type, std::uint32_t> &&
+    meta::initializer_count<Type> == 1 && meta::detail::fits_into<Type, base_finder<Type>> &&
+    requires { typename noted_base<Type>; } && known_to_cereal<noted_base<Type>>;
 
 // True if a class derives from one base, and adds no field. The base itself need not be known.
 template <class Type>
