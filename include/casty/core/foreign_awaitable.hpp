@@ -11,6 +11,7 @@
 #include <type_traits>
 
 #include "casty/core/detail/ask_state.hpp"
+#include "casty/core/detail/diagnostic.hpp"
 #include "casty/core/detail/own_awaitable.hpp"
 
 namespace casty {
@@ -29,6 +30,16 @@ struct operator_co_await_is_hidden {
       "casty::task: the operator co_await is not in the namespace of its operand, so the task may "
       "resume outside of its actor; write 'co_await operator co_await(operand)'")]]
   static constexpr void warning() {}
+};
+
+// diagnostic
+/// Diagnostic for an awaitable that only the coroutines of its own library can await, such as
+/// `boost::asio::awaitable`.
+template <class Awaitable>
+struct awaitable_needs_its_own_coroutine : detail::diagnostic {
+  static_assert(detail::is_free_of<awaitable_needs_its_own_coroutine>,
+                "casty::task: only the coroutines of its own library can await this type; start "
+                "it there, and wait for its result with ctx.await");
 };
 
 namespace detail {
@@ -127,7 +138,11 @@ class foreign_awaiter {
         }
       }
     }
-    return offer(task);
+    if constexpr (requires { awaiter_.await_suspend(task_handle<Value>(task)); }) {
+      return offer(task);
+    } else {
+      awaitable_needs_its_own_coroutine<std::remove_cv_t<operand_type>>::see();
+    }
   }
 
   decltype(auto) await_resume() {
