@@ -57,6 +57,13 @@ struct cannot_be_serialized : detail::diagnostic {
                 "fields needs only a name in casty::schema)");
 };
 
+template <class Type, class Place, class Local>
+struct cannot_be_serialized<Type, Place, marked_as_local<Local>> : detail::diagnostic {
+  static_assert(detail::is_free_of<cannot_be_serialized>,
+                "casty::wire: a type with casty_local cannot be stored or reach another node; use "
+                "it only within its process, or remove the mark");
+};
+
 /// Diagnostic for a field whose type has no default constructor. A value is decoded into a
 /// default-constructed one, so add that constructor, or a `casty::stored_as`.
 // diagnostic
@@ -83,7 +90,8 @@ struct comparator_is_not_serialized {
   template <class...>
   [[deprecated(
       "casty::wire: the state of a container's comparator or hasher is lost; use one without a "
-      "state, or casty::stored_as, or set is_lossless in casty::schema")]]
+      "state, or casty::stored_as, or set is_lossless in casty::schema (if stored bytes change, "
+      "add a version and an upcaster)")]]
   static constexpr void warning() {}
 };
 
@@ -93,7 +101,8 @@ struct only_the_base_is_serialized {
   template <class...>
   [[deprecated(
       "casty::wire: a class inherits its serialization, so its own fields are lost; give it its "
-      "own functions, or casty::stored_as, or set is_lossless in casty::schema")]]
+      "own functions, or casty::stored_as, or set is_lossless in casty::schema (if stored bytes "
+      "change, add a version and an upcaster)")]]
   static constexpr void warning() {}
 };
 

@@ -106,7 +106,7 @@ consteval auto json_flaw_of(meta::type_list<First, Rest...> /*parts*/) {
 }
 
 /// The diagnostic that names the first flaw of these parts of `Type`; otherwise `void`.
-template <class Type, class Parts, bool IsRead>
+template <class Type, class Parts, bool IsRead = true>
 auto find_json_complaint() {
   if constexpr (IsRead ? !sendable<Type> : !describable<Type>) {
     return std::type_identity<decltype(explain(flaw<Type, to_node>{}))>{};

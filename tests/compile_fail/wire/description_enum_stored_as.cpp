@@ -1,5 +1,5 @@
 // expect: stored_as_is_ignored_for*Color*always stored as its number
-// lines: g++ 25 clang 45
+// lines: g++ 31 clang 49
 // flags: -Werror=deprecated-declarations
 #include "casty/wire/codec.hpp"
 

@@ -5,9 +5,12 @@
 /// Includes cereal.
 #pragma once
 
+#include <array>
 #include <concepts>
+#include <cstddef>
 #include <cstdint>
 #include <type_traits>
+#include <utility>
 
 #include <cereal/cereal.hpp>
 
@@ -102,11 +105,29 @@ template <template <class...> class Base, class... Arguments, class Type>
 inline constexpr bool is_template_of<Base<Arguments...>, Type> =
     (std::is_same_v<Arguments, Type> || ...);
 
+// A field of a derived class may lie in the padding at the end of its base, so equal sizes prove
+// nothing. The sizes must stay equal with each number of further bytes.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wnon-virtual-dtor"
+template <class Class, std::size_t Bytes>
+struct extended_by : Class {
+  std::array<char, Bytes> further_bytes;
+};
+#pragma GCC diagnostic pop
+template <class Base, class Type, std::size_t... Bytes>
+consteval bool end_alike(std::index_sequence<Bytes...> /*padding*/) {
+  return ((sizeof(extended_by<Base, Bytes + 1>) == sizeof(extended_by<Type, Bytes + 1>)) && ...);
+}
+template <class Base, class Type>
+concept only_overrides = std::is_polymorphic_v<Base> && !std::is_final_v<Type> &&
+                         std::is_destructible_v<Type> && sizeof(Base) == sizeof(Type) &&
+                         detail::end_alike<Base, Type>(std::make_index_sequence<alignof(Type)>{});
+
 // All fields of a class with standard layout are declared in one class of its hierarchy.
 template <class Base, class Type>
 concept reaches_fields_of =
     std::is_same_v<Base, Type> || (is_template_of<Base, Type> && std::is_empty_v<Base>) ||
-    (std::is_standard_layout_v<Type> && !std::is_empty_v<Base>);
+    (std::is_standard_layout_v<Type> && !std::is_empty_v<Base>) || only_overrides<Base, Type>;
 
 template <class Type, member_form Form, class... Version>
 concept has_member =

@@ -16,7 +16,11 @@
 
 #include <cereal/types/polymorphic.hpp>
 
+#include "casty/core/detail/warning.hpp"
+#include "casty/wire/detail/inherited_functions.hpp"
+#include "casty/wire/diagnostics.hpp"
 #include "casty/wire/probing.hpp"
+#include "casty/wire/schema.hpp"
 
 // g++ warns about the friend of `slot`, which is not a template on purpose. A precompiled header
 // would lose a pragma for that one warning.
@@ -58,12 +62,25 @@ consteval std::size_t list_length() {
   }
 }
 
+// No field names a registered class, so guesses.hpp does not reach it. The compiler instantiates
+// this function at the end of the file, after all functions for the class.
+template <class Derived>
+void check_registered() {
+  if constexpr (requires {
+                  requires !marked_lossless<Derived> && !converted<Derived> &&
+                               known_to_cereal<Derived> && inherits_its_functions<Derived>;
+                }) {
+    casty::detail::warn<only_the_base_is_serialized<Derived, field<0>, Derived>>();
+  }
+}
+
 // Always true. Instantiating these classes of cereal binds `Derived` when the program starts.
 template <class Base, class Derived>
 inline constexpr bool bind_if_derived = true;
 template <class Base, class Derived>
   requires std::is_base_of_v<Base, Derived>
 inline constexpr bool bind_if_derived<Base, Derived> =
+    ((void)&check_registered<Derived>, true) &&
     std::is_empty_v<cereal::detail::polymorphic_serialization_support<output_archive, Derived>> &&
     std::is_empty_v<cereal::detail::polymorphic_serialization_support<input_archive, Derived>>;
 
