@@ -150,6 +150,7 @@ compile_fail_programs = [
   'wire/serializable_loose_enum.cpp',
   'core/protocol_nested.cpp',
   'core/reply_to_void.cpp',
+  'persistence/calls_ignored_result.cpp',
   'persistence/calls_performer_without_key.cpp',
   'persistence/entity_hidden_reply_to.cpp',
   'persistence/entity_move_only_state.cpp',

@@ -326,4 +326,16 @@ TEST_CASE("core/behaviors: member functions of the state are handlers") {
   CHECK(system.living_actors().empty());
 }
 
+TEST_CASE("core/behaviors: a handler can have a ref-qualifier") {
+  struct Qualified {
+    outcome operator()(const Put&) const& { return next; }
+    outcome put(const Put&) & noexcept { return next = outcome::stopped; }
+
+    outcome next = outcome::same;
+  };
+
+  CHECK_NOTHROW((void)behaviors::receive<Put>(Qualified{}));
+  CHECK_NOTHROW((void)behaviors::with_state<Put>(Qualified{}, &Qualified::put));
+}
+
 }  // namespace

@@ -298,3 +298,20 @@ TEST_CASE("persistence/calls: an operator sees, repeats and drops a call") {
 }
 
 }  // namespace
+
+namespace bound_performers {
+
+using namespace std::placeholders;
+
+struct Notify {
+  using reply = casty::done;
+};
+using Blocking = void (*)(const Notify&, const std::string&);
+using Replying = void (*)(const Notify&, const std::string&, casty::reply_to<casty::done>);
+
+// NOLINTBEGIN(modernize-avoid-bind)
+static_assert(!casty::detail::replies_later<Notify, decltype(std::bind(Blocking{}, _1, _2))>);
+static_assert(casty::detail::replies_later<Notify, decltype(std::bind(Replying{}, _1, _2, _3))>);
+// NOLINTEND(modernize-avoid-bind)
+
+}  // namespace bound_performers

@@ -469,4 +469,17 @@ TEST_CASE("runtime/events: a callback can end its own scoped subscription") {
   CHECK(ticks == 1);
 }
 
+TEST_CASE("runtime/events: a callback can be a pointer to a function") {
+  struct Count {
+    int* calls;
+  };
+  test_system system(1);
+  int calls = 0;
+  system.event_stream().subscribe(+[](const Count& event) noexcept { ++*event.calls; });
+
+  system.event_stream().publish(Count{&calls});
+
+  CHECK(calls == 1);
+}
+
 }  // namespace

@@ -69,6 +69,12 @@ struct signature<Result (Class::*)(Arguments...)> : signature<Result (*)(Argumen
 template <class Result, class Class, class... Arguments>
 struct signature<Result (Class::*)(Arguments...) noexcept>
     : signature<Result (Class::*)(Arguments...)> {};
+template <class Result, class Class, bool IsNoexcept, class... Arguments>
+struct signature<Result (Class::*)(Arguments...) const & noexcept(IsNoexcept)>
+    : signature<Result (*)(Arguments...)> {};
+template <class Result, class Class, bool IsNoexcept, class... Arguments>
+struct signature<Result (Class::*)(Arguments...) & noexcept(IsNoexcept)>
+    : signature<Result (Class::*)(Arguments...)> {};
 
 template <class Type, class Protocol, class State>
 inline constexpr bool is_context = std::is_same_v<Type, actor_context<Protocol>&>;

@@ -15,6 +15,8 @@
 #include <utility>
 
 #include "casty/core/detail/diagnostic.hpp"
+#include "casty/core/detail/warning.hpp"
+#include "casty/core/task.hpp"
 #include "casty/persistence/detail/derived_name.hpp"
 #include "casty/persistence/detail/stored_message.hpp"
 #include "casty/persistence/verdict.hpp"
@@ -89,12 +91,31 @@ class performer {
 };
 
 template <class Call, class Function>
-concept replies_later = std::is_invocable_v<const Function&, const Call&, const std::string&,
-                                            reply_to<typename Call::reply>>;
-template <class Call, class Function>
 concept returns_reply = std::is_invocable_r_v<
     std::conditional_t<std::is_same_v<typename Call::reply, done>, void, typename Call::reply>,
     const Function&, const Call&, const std::string&>;
+// The result of `std::bind` accepts surplus arguments, and would drop the `reply_to`.
+template <class Call, class Function>
+concept replies_later = std::is_invocable_v<const Function&, const Call&, const std::string&,
+                                            reply_to<typename Call::reply>> &&
+                        !(std::is_bind_expression_v<Function> && returns_reply<Call, Function>);
+
+// Results that report a failure without an exception, or only later.
+template <class Returned>
+inline constexpr bool can_hold_failure = is_task<Returned>;
+template <class Value>
+inline constexpr bool can_hold_failure<future<Value>> = true;
+template <class Value>
+inline constexpr bool can_hold_failure<result<Value>> = true;
+
+template <class Call>
+struct result_of_performer_is_ignored {
+  template <class...>
+  [[deprecated(
+      "casty::perform: the returned task, future or result is ignored, so a failed call "
+      "counts as done; throw on failure, or take a reply_to")]]
+  static constexpr void warning() {}
+};
 
 template <class Call, class Function>
 class typed_performer final : public performer {
@@ -116,6 +137,9 @@ class typed_performer final : public performer {
         ended([&] { return outcome_of(call, key, std::move(given).value()); });
       });
     } else if constexpr (std::is_same_v<reply_type, done>) {
+      if constexpr (can_hold_failure<decltype(function_(asked, key))>) {
+        detail::warn<result_of_performer_is_ignored<Call>>();
+      }
       (void)function_(asked, key);
       ended([&] { return outcome_of(call, key, done{}); });
     } else {

@@ -97,6 +97,11 @@ struct event_of<Result (Class::*)(Event) const noexcept>
 template <class Class, class Result, class Event>
 struct event_of<Result (Class::*)(Event) noexcept> : event_of<Result (Class::*)(Event) const> {};
 
+template <class Callback>
+struct callback_event : event_of<decltype(&Callback::operator())> {};
+template <class Result, class Event, bool IsNoexcept>
+struct callback_event<Result (*)(Event) noexcept(IsNoexcept)> : std::remove_cvref<Event> {};
+
 }  // namespace detail
 
 /// Publishes the events of an actor system, by type. Callbacks run in the order of their
@@ -117,7 +122,7 @@ class event_stream {
   /// callback refers to must exist until then: see `scoped_subscription`.
   template <class Callback>
   subscription subscribe(Callback callback) {
-    using event = typename detail::event_of<decltype(&Callback::operator())>::type;
+    using event = typename detail::callback_event<Callback>::type;
     return add<event>(std::move(callback));
   }
 

@@ -19,7 +19,7 @@ using member_change = std::variant<member_up, member_left, member_removed, unrea
 using member_subscriber = std::function<void(const member_change&)>;
 
 template <class Callback>
-using event_of_callback = typename event_of<decltype(&Callback::operator())>::type;
+using event_of_callback = typename callback_event<Callback>::type;
 
 template <class Callback>
 inline constexpr bool takes_member_change =
