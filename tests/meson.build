@@ -481,6 +481,7 @@ unit_tests = {
     'wire/hash_tables.cpp',
     'wire/description.cpp',
     'wire/detail/cereal_functions.cpp',
+    'wire/detail/whole_value.cpp',
     'wire/detail/aggregate_flaws.cpp',
     'wire/detail/class_versions.cpp',
     'wire/detail/object_tracker.cpp',

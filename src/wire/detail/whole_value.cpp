@@ -1,7 +1,9 @@
 #include "casty/wire/detail/whole_value.hpp"
 
 #include <cstddef>
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "casty/core/error.hpp"
 
@@ -9,11 +11,37 @@ namespace casty::wire::detail {
 
 namespace {
 
+// The archives of a thread are on the heap, because a library that is loaded with `dlopen` gets
+// little static thread-local storage.
 template <class Archive>
-Archive& archive_of_thread() {
-  __attribute__((tls_model("initial-exec"))) thread_local Archive archive;
-  return archive;
-}
+class thread_archive {
+ public:
+  thread_archive(const thread_archive&) = delete;
+  thread_archive& operator=(const thread_archive&) = delete;
+
+  // Null until the thread has constructed its archive, and again when the thread ends.
+  [[nodiscard]] static Archive*& ready() noexcept {
+    __attribute__((tls_model("initial-exec"))) constinit thread_local Archive* archive = nullptr;
+    return archive;
+  }
+
+  // The archive of the thread if `kind` can use it; otherwise a new one in `spare`. Not inline, so
+  // that the callers need not save their arguments around a constructor.
+  [[nodiscard, gnu::noinline]] static Archive& choose(const value_kind& kind,
+                                                      std::optional<Archive>& spare) {
+    constinit thread_local bool was_constructed = false;
+    if (!was_constructed) {
+      const thread_local thread_archive owner;
+      was_constructed = true;
+    }
+    return kind.needs_new_archive || ready() == nullptr ? spare.emplace() : *ready();
+  }
+
+  ~thread_archive() { delete std::exchange(ready(), nullptr); }
+
+ private:
+  thread_archive() { ready() = new Archive; }
+};
 
 // Hash functions and comparisons may use the codec while a table is written. The outer value then
 // continues in its saved state.
@@ -47,31 +75,30 @@ class outer_value {
   }
 }
 
-// Null until the thread has constructed its archive.
-__attribute__((tls_model("initial-exec"))) constinit thread_local output_archive* ready_output =
-    nullptr;
-
 // Not inline, so that `write_value` need not save its arguments around a constructor.
 [[gnu::noinline]] void construct_and_write(const output_archive::value_state& state,
                                            const value_kind& kind, value_writer write,
                                            const void* value) {
-  if (kind.needs_new_archive) {
-    output_archive archive;
-    write_with(archive, state, kind, write, value);
-  } else {
-    ready_output = &archive_of_thread<output_archive>();
-    write_with(*ready_output, state, kind, write, value);
-  }
+  std::optional<output_archive> spare;
+  write_with(thread_archive<output_archive>::choose(kind, spare), state, kind, write, value);
+}
+
+input_archive& input_archive_for(const value_kind& kind, std::optional<input_archive>& spare) {
+  input_archive* const ready = thread_archive<input_archive>::ready();
+  return kind.needs_new_archive || ready == nullptr
+             ? thread_archive<input_archive>::choose(kind, spare)
+             : *ready;
 }
 
 }  // namespace
 
 void write_value(const output_archive::value_state& state, const value_kind& kind,
                  value_writer write, const void* value) {
-  if (kind.needs_new_archive || ready_output == nullptr) {
+  output_archive* const ready = thread_archive<output_archive>::ready();
+  if (kind.needs_new_archive || ready == nullptr) {
     construct_and_write(state, kind, write, value);
   } else {
-    write_with(*ready_output, state, kind, write, value);
+    write_with(*ready, state, kind, write, value);
   }
 }
 
@@ -88,10 +115,7 @@ void encode_value(byte_buffer& to, origin read_from, const value_kind& kind, val
 
 value_reading::value_reading(const value_kind& kind, byte_view from, missing_fields missing,
                              origin read_from, const field_plan* plan, ref_resolver* refs)
-    : kind_(kind),
-      archive_(kind.needs_new_archive ? new_archive_.emplace()
-                                      : archive_of_thread<input_archive>()),
-      outer_(archive_.value()) {
+    : kind_(kind), archive_(input_archive_for(kind, new_archive_)), outer_(archive_.value()) {
   archive_.begin(from, missing, refs);
   archive_.value().is_stored = read_from == origin::storage;
   archive_.value().plan = plan;
