@@ -31,6 +31,13 @@ JOINING = ("::", "&&", "|")
 TYPE_WORDS = {"int", "long", "short", "char", "double", "auto", "const"}
 # The new spelling of a released signature, if its types are the same, as with a new alias.
 RESPELLED = {
+    # A caller cannot name the template parameters of a constructor, and the new ones have defaults.
+    "casty::actor_ref::actor_ref(const actor_ref<Whole>&) | template<class Whole>":
+        "casty::actor_ref::actor_ref(const actor_ref<Whole>&)"
+        " | template<class Whole, class Part = Protocol, detail::if_defined<Whole, Part> = 0>",
+    "casty::reply_to::reply_to(const actor_ref<Protocol>&) | template<class Protocol>":
+        "casty::reply_to::reply_to(const actor_ref<Protocol>&)"
+        " | template<class Protocol, detail::if_defined_or<Protocol, Reply> = 0>",
     # A second overload takes the calls without a name.
     "casty::actor_system::spawn(behavior<Protocol>, std::string_view = _, const spawn_options& = _)"
     " | template<class Protocol> actor_ref<Protocol>":
