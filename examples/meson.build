@@ -22,6 +22,7 @@ example_programs = [
   '32_projection.cpp',
   '34_traces.cpp',
   '38_value_types.cpp',
+  '39_protocols.cpp',
 ]
 
 # The small programs run for a moment, so optimizing them would only slow down the build.
