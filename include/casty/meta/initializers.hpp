@@ -143,8 +143,8 @@ template <class Aggregate, class Any, class... Values>
 consteval auto list_initializers() {
   using note = type_note<type_list<Aggregate, Any>, sizeof...(Values)>;
   using tried = std::bool_constant<fits_into<Aggregate, Values..., type_finder<note>>>;
-  if constexpr (sizeof...(Values) > initializers_max) {
-    return any_values<uncountable>{};
+  if constexpr (sizeof...(Values) == uncountable) {
+    return listed_values<Values...>{};
   } else if constexpr (!tried::value && has_note<note, tried>) {
     using field = typename decltype(noted_type(note{}))::type;
     return detail::list_initializers<Aggregate, Any, Values..., field>();

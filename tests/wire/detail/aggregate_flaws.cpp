@@ -46,12 +46,22 @@ struct OpenedBy {
   char path[256];
   Id user;
 };
+struct Money {
+  Money() = default;
+  template <class Number>
+  Money(Number number);
+};
+struct Priced {
+  Money price;
+  char name[256];
+};
 
 TEST_CASE("wire/detail/aggregate_flaws: a field that cannot be bound is found by its position") {
   CHECK(is_refused_at<Flags, 2, casty::bit_field_or_packed>);
   CHECK(is_refused_at<LateFlags, 14, casty::bit_field_or_packed>);
   CHECK(is_refused_at<Input, 2, casty::anonymous_union>);
   CHECK(is_refused_at<OpenedBy, 2, casty::built_in_array>);
+  CHECK(is_refused_at<Priced, 2, casty::built_in_array>);
   CHECK(is_refused_at<Opened, 2, casty::built_in_array>);
 }
 
