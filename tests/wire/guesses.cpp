@@ -101,7 +101,7 @@ struct Forest : std::vector<Forest> {};
 struct Bought : WholeOrder {};
 
 template <class Derived>
-struct Identified {
+struct Identified {  // NOLINT(bugprone-crtp-constructor-accessibility): as users write it
   int id = 0;
   template <class Archive>
   void serialize(Archive& archive) {

@@ -4,7 +4,7 @@
 #include "casty/wire/codec.hpp"
 
 #ifdef CASTY_CONTROL
-enum Color { red };
+enum Color { red };  // NOLINT(performance-enum-size,readability-identifier-naming)
 #else
 enum class Color : std::uint8_t { red };
 #endif

@@ -46,7 +46,7 @@ union Union {
   char letter;
   int number;
 };
-enum Loose { low, high };  // NOLINT(performance-enum-size): it must lack a fixed type
+enum loose_enum { low, high };  // NOLINT(performance-enum-size): it must lack a fixed type
 
 struct Order {
   bool is_descending = false;
@@ -99,7 +99,8 @@ struct casty::stored_as<special_values::Explicit>
 template <>
 struct casty::stored_as<special_values::Union> : special_values::AsLetter<special_values::Union> {};
 template <>
-struct casty::stored_as<special_values::Loose> : special_values::AsByte<special_values::Loose> {};
+struct casty::stored_as<special_values::loose_enum>
+    : special_values::AsByte<special_values::loose_enum> {};
 template <>
 struct casty::stored_as<long double> : special_values::AsByte<long double> {};
 template <>
@@ -160,7 +161,7 @@ TEST_CASE("wire/detail/special_values: stored_as converts numbers, enums and uni
 }
 
 struct Opaque {
-  std::unordered_set<Loose> levels;
+  std::unordered_set<loose_enum> levels;
   long double number = 0;
   void serialize(auto& archive) { archive(levels, number); }
 };
