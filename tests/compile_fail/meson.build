@@ -136,6 +136,7 @@ compile_fail_programs = [
   'wire/polymorphic_inherited_functions.cpp',
   'wire/description_enum_stored_as.cpp',
   'wire/guesses_comparator.cpp',
+  'wire/guesses_unadapted_field.cpp',
   'wire/guesses_inherited_functions.cpp',
   'wire/codec_upcast_of_same_version.cpp',
   'wire/schema_name_of_template.cpp',
