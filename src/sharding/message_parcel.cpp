@@ -12,8 +12,9 @@ namespace {
 // Like `make_envelope`, for a type that is known only at run time.
 envelope* empty_envelope(const actor_handle& to, std::uint16_t tag,
                          const message_operations& type) {
+  const auto kind = type.is_urgent ? envelope_kind::urgent : envelope_kind::message;
   return ::new (allocate_block(type.bytes))
-      envelope{nullptr, to.actor, to.generation, tag, envelope_kind::message, 0, &type};
+      envelope{nullptr, to.actor, to.generation, tag, kind, 0, &type};
 }
 
 }  // namespace
@@ -21,6 +22,7 @@ envelope* empty_envelope(const actor_handle& to, std::uint16_t tag,
 message_parcel::message_parcel(const parcel_descriptor& type, const shard_header& route,
                                std::string&& id, void* message)
     : shard_parcel(route), type_(type), id_(std::move(id)), message_(message) {
+  is_urgent = type.plain->is_urgent;
   if (carries_key(header)) [[unlikely]] {
     key = take_key(id_);
   }

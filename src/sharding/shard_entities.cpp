@@ -140,14 +140,15 @@ void shard_entities::deliver(parcel_ptr parcel) {
     return;
   }
   const bool is_new = found == entities_.end();
-  if (parcel->ask() != nullptr && is_flooded(is_new ? nullptr : &found->second)) {
+  if (parcel->ask() != nullptr && (is_new || !parcel->is_urgent) &&
+      is_flooded(is_new ? nullptr : &found->second)) {
     host_.limits().refuse(*parcel, "too many entities wait for a worker",
                           "refuses asks, because its worker is overloaded");
     return;
   }
   entity* const running = is_new ? start_for(parcel) : &found->second;
   const bool is_ask = running != nullptr && parcel->ask() != nullptr;
-  if (running == nullptr || (is_ask && is_refused(*running, *parcel))) {
+  if (running == nullptr || (is_ask && !parcel->is_urgent && is_refused(*running, *parcel))) {
     return;
   }
   entity& receiver = *running;
@@ -159,7 +160,9 @@ void shard_entities::deliver(parcel_ptr parcel) {
   if (receiver.state == entity_state::postponed && !parcel->is_quiet) {
     resume(receiver);
   }
-  if (receiver.is_running() && is_ask) {
+  if (receiver.is_running() && is_ask && parcel->is_urgent) {
+    parcel->deliver_ask(receiver.actor, nullptr);  // an `ask_queue` relies on the order of its asks
+  } else if (receiver.is_running() && is_ask) {
     if (receiver.asks != nullptr) {
       receiver.asks->add(host_.limits().now());
     }

@@ -29,6 +29,13 @@ std::uint32_t ticks_until(duration deadline) noexcept {
       std::min<std::int64_t>(deadline.count() / tick_time.count() + 1, UINT32_MAX));
 }
 
+constexpr auto is_urgent_request = [](const auto& open) { return open.request->is_urgent; };
+
+// Ordinary requests cannot use up the capacity for urgent ones.
+std::size_t limit_for(const repeated_request& request, std::size_t ordinary) noexcept {
+  return request.is_urgent ? 2 * ordinary : ordinary;
+}
+
 }  // namespace
 
 shard_requests::~shard_requests() {
@@ -43,12 +50,17 @@ shard_requests::~shard_requests() {
 
 void shard_requests::start(std::unique_ptr<repeated_request> request, std::uint64_t epoch) {
   const std::uint32_t ticks = ticks_until(request->deadline);
-  const bool is_full = waiting_.size() >= waiting_max;
+  const bool is_full = waiting_.size() >= limit_for(*request, waiting_max);
   if (is_full || (request->avoids_backlog && has_stood_for(ticks / 5))) {
     request->fail(is_full ? errc::mailbox_full : errc::overloaded);
     return;
   }
-  waiting_.push_back({.request = std::move(request), .ticks_left = ticks});
+  if (request->is_urgent) [[unlikely]] {
+    waiting_.insert(std::ranges::partition_point(waiting_, is_urgent_request),
+                    {.request = std::move(request), .ticks_left = ticks});
+  } else {
+    waiting_.push_back({.request = std::move(request), .ticks_left = ticks});
+  }
   begin_waiting(epoch);
   if (!std::exchange(is_ticking_, true)) {
     host_.wake_after(shard_timer::requests, tick_time);
@@ -70,9 +82,11 @@ void shard_requests::begin_waiting(std::uint64_t epoch) {
     for (; !refused_.empty(); refused_.erase(std::prev(refused_.end()))) {
       waiting_.push_front(std::move(refused_.rbegin()->second));
     }
+    std::ranges::stable_partition(waiting_, is_urgent_request);
     is_new_session_ = true;
   }
-  while (!waiting_.empty() && epoch != 0 && open_.size() < open_max) {
+  while (!waiting_.empty() && epoch != 0 &&
+         open_.size() < limit_for(*waiting_.front().request, open_max)) {
     if (is_skipped(waiting_.front())) {
       waiting_.front().request->fail(errc::timeout);
       waiting_.pop_front();

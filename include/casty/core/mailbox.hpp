@@ -21,7 +21,7 @@ struct mailbox {
   static constexpr std::uint32_t as_configured = UINT32_MAX;
 
   /// Maximum number of waiting messages; 0 means unlimited. The message being handled does not
-  /// count.
+  /// count. As many urgent messages can wait in addition; `overflow` applies to them separately.
   std::uint32_t capacity = 0;
   casty::overflow overflow = casty::overflow::drop_new;
 

@@ -25,7 +25,7 @@ inline constexpr std::uint32_t may_be_full = 1U << 16;
 
 // Reserves capacity for one message in the mailbox of `to`. Returns false if the mailbox is full.
 // Always succeeds if the actor has stopped; the message then becomes a dead letter.
-[[nodiscard]] bool try_acquire_permit(const actor_handle& to) noexcept;
+[[nodiscard]] bool try_acquire_permit(const actor_handle& to, bool is_urgent) noexcept;
 // Sets the tag of an envelope for a ref that translates positions, or whose mailbox may be full.
 // Also tries to acquire a permit. If there is none, the receiver checks again when the message
 // arrives, and makes it a dead letter if the mailbox is still full. With `overflow::throw_error`,
@@ -34,18 +34,19 @@ void prepare_message(const actor_handle& to, envelope* open);
 // Undoes `prepare_message`, and frees the envelope, if constructing the message has failed.
 void withdraw_message(const actor_handle& to, envelope* open) noexcept;
 // Returns a permit that was not used.
-void release_permit(const actor_handle& to) noexcept;
+void release_permit(const actor_handle& to, bool is_urgent) noexcept;
 
 struct permit_guard {
-  explicit permit_guard(const actor_handle* actor) noexcept : to(actor) {}
+  permit_guard(const actor_handle* actor, bool urgent) noexcept : to(actor), is_urgent(urgent) {}
   permit_guard(const permit_guard&) = delete;
   permit_guard& operator=(const permit_guard&) = delete;
   ~permit_guard() {
     if (to != nullptr) {
-      release_permit(*to);
+      release_permit(*to, is_urgent);
     }
   }
   const actor_handle* to;
+  bool is_urgent;
 };
 
 // Functions for a sender that is the currently running actor.
@@ -95,7 +96,7 @@ class [[nodiscard]] pending_send {
 
   [[nodiscard]] bool await_ready() noexcept {
     if ((to_.table & detail::may_be_full) != 0) {
-      if (!detail::try_acquire_permit(to_)) {
+      if (!detail::try_acquire_permit(to_, message_->operations->is_urgent)) {
         return false;
       }
       message_->flags = detail::envelope::has_permit;

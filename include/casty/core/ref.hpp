@@ -66,6 +66,9 @@ class actor_ref {
   /// Sends `message`, from any thread. Messages from the same sender arrive in order. If the
   /// mailbox is full, the message becomes a dead letter; see `try_tell` and `send`.
   ///
+  /// A message whose type has `static constexpr bool casty_urgent = true;` overtakes the waiting
+  /// messages without that mark.
+  ///
   /// @throws  Exceptions from moving or copying the message, or std::bad_alloc. `casty::error` with
   ///          mailbox_full if the mailbox has `overflow::throw_error`. Then nothing was sent.
   /// @cost    One pooled block; no lock, and no allocation in the steady state.
@@ -102,10 +105,10 @@ class actor_ref {
     requires accepts<Protocol, Bare>
   [[nodiscard]] bool try_tell(Message&& message) const {
     if ((to_.table & detail::may_be_full) != 0) {
-      if (!detail::try_acquire_permit(to_)) {
+      if (!detail::try_acquire_permit(to_, detail::marked_urgent<Bare>)) {
         return false;
       }
-      detail::permit_guard permit(&to_);
+      detail::permit_guard permit(&to_, detail::marked_urgent<Bare>);
       detail::envelope* prepared =
           seal<Bare>([&](void* storage) { ::new (storage) Bare(std::forward<Message>(message)); });
       permit.to = nullptr;
@@ -155,6 +158,9 @@ class actor_ref {
   // the mailbox refuses.
   template <class Message, class Make>
   [[gnu::always_inline]] void deliver(const Make& make) const {
+    if constexpr (detail::has_urgent_mark<Protocol> && !__is_same(Protocol, Message)) {
+      detail::warn<detail::urgent_mark_on_protocol<Protocol>>();
+    }
     constexpr unsigned position = meta::index_of<messages_of<Protocol>, Message>;
     detail::envelope* open =
         detail::make_envelope<Message>(to_, static_cast<std::uint16_t>(position));
@@ -171,11 +177,18 @@ class actor_ref {
         throw;
       }
     }
-    detail::post_message(to_, open);
+    if constexpr (detail::marked_urgent<Message>) {
+      detail::post(open);
+    } else {
+      detail::post_message(to_.actor, to_.generation, open);
+    }
   }
 
   template <class Message>
   [[nodiscard]] std::uint16_t tag_of() const noexcept {
+    if constexpr (detail::has_urgent_mark<Protocol> && !__is_same(Protocol, Message)) {
+      detail::warn<detail::urgent_mark_on_protocol<Protocol>>();
+    }
     constexpr unsigned position = meta::index_of<messages_of<Protocol>, Message>;
     return to_.table == 0 ? static_cast<std::uint16_t>(position)
                           : detail::translate(to_.table, position);

@@ -3,9 +3,7 @@
 
 #include <utility>
 
-#include "runtime/messaging/identified_requests.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
-#include "runtime/messaging/traced_messages.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
 
@@ -83,34 +81,6 @@ void forget_resume(std::coroutine_handle<> handle) noexcept {
     return;
   }
   worker->running->rare->resume.forget(handle);
-}
-
-void refuse_stashing(cell* actor, bool is_refused) noexcept {
-  actor->rare->refuses_stash = is_refused;
-}
-
-void stash(cell* actor, envelope* message) {
-  if (rare_data_of(actor).refuses_stash) [[unlikely]] {
-    discard(message);
-    throw error(errc::bad_argument, "the handler of a reminder or a delivery cannot stash");
-  }
-  worker& worker = *worker::current();
-  ++worker.arrived;
-  ++worker.stashed;
-  attach_trace(message);
-  rare_data_of(actor).stash.push(detail::with_current_id(actor, message));
-}
-
-// Unstashed messages come before all waiting messages. The turn ends, so that messages are handled
-// in the order of the mailbox.
-void unstash_all(cell* actor) noexcept {
-  if (actor->rare == nullptr || actor->rare->stash.empty()) {
-    return;
-  }
-  worker& worker = *worker::current();
-  worker.stashed -= actor->rare->stash.size();
-  actor->rare->unstashed.append(actor->rare->stash);
-  actor->flags |= yielding;
 }
 
 namespace {

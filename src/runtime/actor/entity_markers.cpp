@@ -10,6 +10,7 @@
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/services/system_services.hpp"
+#include "runtime/state/mailbox_front.hpp"
 #include "runtime/state/worker.hpp"
 
 namespace casty::detail {
@@ -81,6 +82,7 @@ std::uint64_t count_lost(cell* actor) noexcept {
     count += each->kind == envelope_kind::system ? 0 : 1;
     return false;
   });
+  count += mailbox_size(*actor) - actor->mail.size();
   return count + (actor->rare == nullptr ? 0 : actor->rare->stash.size());
 }
 

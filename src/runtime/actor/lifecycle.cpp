@@ -14,6 +14,7 @@
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/services/system_services.hpp"
+#include "runtime/state/mailbox_front.hpp"
 
 namespace casty::detail {
 
@@ -104,6 +105,7 @@ void worker::drop_waiting(cell* actor, dead_letter_reason reason) noexcept {
 }
 
 void worker::drop_messages(cell* actor) noexcept {
+  dissolve_front(actor);
   while (!actor->mail.empty()) {
     envelope* message = actor->mail.pop();
     address_to(actor, message);
@@ -118,6 +120,7 @@ void worker::drop_messages(cell* actor) noexcept {
   }
   while (!actor->rare->stash.empty()) {
     --stashed;
+    --actor->rare->stash_size;
     to_dead_letters(actor->rare->stash.pop(), dead_letter_reason::stopped);
   }
 }
@@ -180,7 +183,7 @@ bool worker::end_work(cell* actor) noexcept {
   }
   // The destructors of messages and mappers may start something again.
   while (rare->timers != nullptr || rare->piped != nullptr || !actor->mail.empty() ||
-         !rare->unstashed.empty() || !rare->stash.empty()) {
+         !rare->unstashed.empty() || !rare->stash.empty() || rare->front != nullptr) {
     cancel_timers(actor);
     abandon_piped(actor);
     drop_messages(actor);

@@ -4,6 +4,7 @@
 
 #include "core/assert.hpp"
 #include "runtime/messaging/identified_requests.hpp"
+#include "runtime/messaging/urgent_messages.hpp"
 #include "runtime/state/worker.hpp"
 
 namespace casty::detail {
@@ -54,7 +55,16 @@ void reminder::queue_last(envelope* message) { worker::current()->enqueue(actor_
 void reminder::queue_first(envelope* message) { handle_next(actor_, wrap(message)); }
 
 void handle_next(cell* actor, envelope* message) {
-  rare_data_of(actor).unstashed.push(with_current_id(actor, message));
+  rare_data& rare = rare_data_of(actor);
+  envelope* const entry = with_current_id(actor, message);
+  const bool was_released = rare.front != nullptr && rare.front->is_replaying;
+  if (message->operations->is_urgent) {
+    push_first(was_released ? rare.front->released_urgent : front_of(actor).urgent, entry);
+  } else if (was_released && message->kind == envelope_kind::message) {
+    push_first(rare.front->released, entry);
+  } else {
+    rare.unstashed.push(entry);
+  }
   ++worker::current()->arrived;
   actor->flags |= yielding;
 }

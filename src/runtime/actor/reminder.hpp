@@ -39,7 +39,8 @@ class reminder {
 };
 
 /// Queues a message before the mailbox, and behind unstashed messages. It keeps the id of the
-/// current request, if it has the type of that request.
+/// current request, if it has the type of that request. An urgent or released message returns to
+/// the beginning of its queue in the `mailbox_front`.
 void handle_next(cell* actor, envelope* message);
 
 /// Returns the message of a queued reminder. Null if the reminder has been destroyed.

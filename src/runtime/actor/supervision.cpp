@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "casty/runtime/detail/stash.hpp"
 #include "runtime/actor/death_watch.hpp"
 #include "runtime/actor/interceptors.hpp"
 #include "runtime/actor/spans.hpp"
@@ -426,8 +427,7 @@ void worker::end_incarnation(cell* actor) noexcept {
     // The destructors of messages and mappers may have started something again.
   } while (rare.timers != nullptr || rare.piped != nullptr);
   rare.journal.is_open = false;
-  stashed -= rare.stash.size();
-  actor->mail.prepend(rare.stash);
+  unstash_for_restart(actor);
   unwatch_children(actor);
 }
 

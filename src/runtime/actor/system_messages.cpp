@@ -7,6 +7,7 @@
 #include "runtime/messaging/bounded_mailbox.hpp"
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/services/system_services.hpp"
+#include "runtime/state/mailbox_front.hpp"
 
 namespace casty::detail {
 
@@ -103,7 +104,10 @@ void worker::handle_system_message(envelope* message) noexcept {
           std::swap(passed, actor->mail);
         }
         enqueue(actor, message);
-        actor->mail.append(passed);
+        if (!passed.empty()) {
+          envelope_queue first = std::exchange(actor->mail, passed);
+          put_first(actor, first);
+        }
         stop_in_back_off(actor);
         return;
       }

@@ -6,6 +6,7 @@
 #include "casty/core/error.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/delivery.hpp"
+#include "runtime/messaging/urgent_messages.hpp"
 #include "runtime/services/effect_sink.hpp"
 #include "runtime/services/system_services.hpp"
 
@@ -91,8 +92,13 @@ void on_actor_timer(worker& worker, worker_timer& expired) noexcept {
     // The previous message is still in the mailbox, so this one is left out.
   } else if (is_to(timer, owner)) {
     timer.in_mailbox = true;
-    worker.enqueue(owner, make_system_message<expired_timer>(system_message::timer,
-                                                             handle_of(owner), timer.serial));
+    envelope* const entry =
+        make_system_message<expired_timer>(system_message::timer, handle_of(owner), timer.serial);
+    if (timer.message->operations->is_urgent) {
+      enqueue_urgent(worker, owner, entry);
+    } else {
+      worker.enqueue(owner, entry);
+    }
   } else {
     send_to_other(worker, timer);
   }

@@ -12,6 +12,7 @@
 #include "runtime/messaging/dead_letters.hpp"
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/messaging/traced_messages.hpp"
+#include "runtime/messaging/urgent_messages.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
@@ -23,6 +24,11 @@ constexpr unsigned bounded_turn = 256;
 
 [[nodiscard]] bool lacks_lease(const cell* actor) noexcept {
   return actor->rare->needs_lease && !actor->rare->token->host->has_lease();
+}
+
+// A step before `take_special`, because a turn must hold the real entry if that function throws.
+[[nodiscard]] envelope* entry_behind(worker& worker, cell* actor, envelope* queued) noexcept {
+  return queued->kind == envelope_kind::front ? take_from_front(worker, actor) : queued;
 }
 
 std::uint64_t mix(std::uint64_t hash, std::uint64_t word) noexcept {
@@ -38,6 +44,7 @@ void worker::yield_to_others(cell* interrupted) noexcept {
   if (is_in_trace_) [[unlikely]] {
     leave_trace(interrupted);
   }
+  yield_to_front(interrupted);
   constexpr auto ends = static_cast<std::uint16_t>(gone | stopping | restarting);
   if ((interrupted->flags & ends) != 0) {
     return;
@@ -97,7 +104,8 @@ template <bool Traced>
       message = first;
       first = message == last ? nullptr : message->next;
       if (is_special(message)) [[unlikely]] {
-        message = take_special(actor, message);
+        message = entry_behind(*this, actor, message);
+        message = message == nullptr ? nullptr : take_special(actor, message);
         if (message == nullptr) {
           continue;
         }
@@ -109,6 +117,7 @@ template <bool Traced>
     }
   } catch (...) {
     has_failed = true;
+    yield_to_front(actor);
     actor->flags &= static_cast<std::uint16_t>(~scheduled);
     fail(actor, message, std::current_exception());
   }
@@ -171,7 +180,8 @@ void worker::handle_in_order(cell* actor, unsigned messages, envelope_queue& fro
     }
     handling_ = from.pop();
     if (is_special(handling_)) [[unlikely]] {
-      handling_ = take_special(actor, handling_);
+      handling_ = entry_behind(*this, actor, handling_);
+      handling_ = handling_ == nullptr ? nullptr : take_special(actor, handling_);
     }
     if (handling_ != nullptr) {
       chooses_ ? invoke_handler<true>(actor, handling_) : invoke_handler<false>(actor, handling_);
@@ -198,6 +208,8 @@ void worker::run_slow_turn(cell* actor, unsigned messages) noexcept {
   }
   handling_ = nullptr;
   envelope_queue turn;
+  // An urgent message may have reached the inbox during a setup or a resumed handler.
+  const auto must_read_inbox = [this] { return is_turn_over() && !chooses_ && !inbox->empty(); };
   try {
     if ((actor->flags & needs_attention) == (waiting | resumable)) {
       store(stats.handling, actor->rare->waiting.message->operations);
@@ -205,8 +217,10 @@ void worker::run_slow_turn(cell* actor, unsigned messages) noexcept {
       if ((actor->flags & (needs_attention | idle_timed)) == waiting) {
         return;  // the handler waits again, and nothing else is to be done
       }
+      messages = must_read_inbox() ? 0 : messages;
     }
-    if ((actor->flags & needs_attention) != 0 && !run_pending_transitions(actor)) {
+    if ((actor->flags & needs_attention) != 0 &&
+        (!run_pending_transitions(actor) || must_read_inbox())) {
       // No message is due.
     } else if ((actor->flags & bounded) != 0) {
       // Messages stay in the mailbox, where the oldest may be displaced.
@@ -238,7 +252,7 @@ void worker::finish_slow_turn(cell* actor, envelope_queue& turn) noexcept {
     actor->mail.prepend(turn);
     if ((actor->flags & yielding) != 0) {
       actor->flags &= static_cast<std::uint16_t>(~yielding);
-      actor->mail.prepend(actor->rare->unstashed);
+      put_first(actor, actor->rare->unstashed);
       if (actor->rare->idle_stop != nullptr) {
         stop_if_idle(actor);
       }
@@ -292,6 +306,9 @@ envelope* worker::unwrap(cell* actor, envelope* queued) {
   if (queued->kind == envelope_kind::counted) {
     queued->kind = envelope_kind::message;
     release_permit_of_message(*this, actor);
+    return queued;
+  }
+  if (queued->kind == envelope_kind::urgent) {
     return queued;
   }
   if (queued->kind == envelope_kind::watched_end) {

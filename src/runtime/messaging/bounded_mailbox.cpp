@@ -20,6 +20,7 @@
 #include "runtime/messaging/limited_log.hpp"
 #include "runtime/messaging/traced_messages.hpp"
 #include "runtime/services/system_services.hpp"
+#include "runtime/state/mailbox_front.hpp"
 
 namespace casty::detail {
 
@@ -36,8 +37,15 @@ namespace {
 //  - A sender reads `state`, then checks that the actor is alive and has this counter. If so, the
 //    ticket that it has read belongs to this actor, and a CAS from that state counts for this actor
 //    or fails.
+//  - `urgent_state` is the same for urgent messages.
 struct permit_counter {
+  void reset(std::uint32_t ticket) noexcept {
+    state.store(std::uint64_t{ticket} << 32, std::memory_order_release);
+    urgent_state.store(std::uint64_t{ticket} << 32, std::memory_order_release);
+  }
+
   std::atomic<std::uint64_t> state{0};
+  std::atomic<std::uint64_t> urgent_state{0};
   std::atomic<std::uint32_t> capacity{0};
   std::atomic<bool> throws{false};             // `overflow::throw_error`
   std::atomic<std::int64_t> logs_again_at{0};  // overflows after this time are logged again
@@ -92,7 +100,7 @@ std::uint32_t take_counter(std::uint32_t capacity, bool throws) {
   word.throws.store(throws, std::memory_order_relaxed);
   word.logs_again_at.store(0, std::memory_order_relaxed);
   table.last_ticket += table.last_ticket == UINT32_MAX ? 2 : 1;
-  word.state.store(std::uint64_t{table.last_ticket} << 32, std::memory_order_release);
+  word.reset(table.last_ticket);
   return number;
 }
 
@@ -116,13 +124,14 @@ constexpr std::uint32_t count_in(std::uint64_t state) noexcept {
   return static_cast<std::uint32_t>(state);
 }
 
-permit_state reserve(const actor_handle& to) noexcept {
+inline permit_state reserve(const actor_handle& to, bool is_urgent) noexcept {
   const std::uint32_t number = __atomic_load_n(&to.actor->permits, __ATOMIC_ACQUIRE);
   if (number == 0) {
     return permit_state::gone;
   }
   permit_counter& word = counter_at(number);
-  std::uint64_t seen = word.state.load(std::memory_order_acquire);
+  std::atomic<std::uint64_t>& state = is_urgent ? word.urgent_state : word.state;
+  std::uint64_t seen = state.load(std::memory_order_acquire);
   do {
     if (seen >> 32 == 0 || !has_counter(to, number)) {
       return permit_state::gone;
@@ -130,8 +139,8 @@ permit_state reserve(const actor_handle& to) noexcept {
     if (count_in(seen) >= word.capacity.load(std::memory_order_relaxed)) {
       return permit_state::full;
     }
-  } while (!word.state.compare_exchange_weak(seen, seen + 1, std::memory_order_acq_rel,
-                                             std::memory_order_acquire));
+  } while (!state.compare_exchange_weak(seen, seen + 1, std::memory_order_acq_rel,
+                                        std::memory_order_acquire));
   return permit_state::reserved;
 }
 
@@ -141,16 +150,17 @@ bool throws_when_full(const actor_handle& actor) noexcept {
          has_counter(actor, number);
 }
 
-void unreserve(const actor_handle& to) noexcept {
+inline void unreserve(const actor_handle& to, bool is_urgent) noexcept {
   const std::uint32_t number = __atomic_load_n(&to.actor->permits, __ATOMIC_ACQUIRE);
   if (number == 0) {
     return;
   }
   permit_counter& word = counter_at(number);
-  std::uint64_t seen = word.state.load(std::memory_order_acquire);
+  std::atomic<std::uint64_t>& state = is_urgent ? word.urgent_state : word.state;
+  std::uint64_t seen = state.load(std::memory_order_acquire);
   while (count_in(seen) != 0 && has_counter(to, number) &&
-         !word.state.compare_exchange_weak(seen, seen - 1, std::memory_order_acq_rel,
-                                           std::memory_order_acquire)) {
+         !state.compare_exchange_weak(seen, seen - 1, std::memory_order_acq_rel,
+                                      std::memory_order_acquire)) {
   }
 }
 
@@ -173,11 +183,11 @@ void accept(worker& worker, blocked_send& waiting) noexcept {
 }
 
 // Gives free permits to blocked senders, in order.
-void accept_blocked_sends(worker& worker, cell* actor) noexcept {
-  mailbox_bound& bound = *actor->rare->bound;
-  while (!bound.blocked_sends.empty() && reserve(handle_of(actor)) == permit_state::reserved) {
-    blocked_send first = std::move(bound.blocked_sends.front());
-    bound.blocked_sends.pop_front();
+inline void accept_blocked_sends(worker& worker, cell* actor, bool is_urgent) noexcept {
+  std::list<blocked_send>& blocked = actor->rare->bound->class_of(is_urgent).blocked_sends;
+  while (!blocked.empty() && reserve(handle_of(actor), is_urgent) == permit_state::reserved) {
+    blocked_send first = std::move(blocked.front());
+    blocked.pop_front();
     accept(worker, first);
   }
 }
@@ -219,19 +229,21 @@ void unbind_mailbox(worker& worker, cell* actor) noexcept {
   }
   mailbox_bound& bound = *actor->rare->bound;
   if (bound.record != 0) {
-    counter_at(bound.record).state.store(0, std::memory_order_release);
+    counter_at(bound.record).reset(0);
   }
-  while (!bound.blocked_sends.empty()) {
-    blocked_send first = std::move(bound.blocked_sends.front());
-    bound.blocked_sends.pop_front();
-    refuse(worker, first, dead_letter_reason::stopped);
+  for (bounded_class* const each : {&bound.urgent, &bound.ordinary}) {
+    while (!each->blocked_sends.empty()) {
+      blocked_send first = std::move(each->blocked_sends.front());
+      each->blocked_sends.pop_front();
+      refuse(worker, first, dead_letter_reason::stopped);
+    }
   }
 }
 
 void free_bound(cell* actor) noexcept {
   if ((actor->flags & bounded) != 0 && actor->rare->bound->record != 0) {
     store(actor->permits, 0U);
-    counter_at(actor->rare->bound->record).state.store(0, std::memory_order_release);
+    counter_at(actor->rare->bound->record).reset(0);
     give_back_counter(actor->rare->bound->record);
   }
 }
@@ -294,49 +306,74 @@ void overflow_to_dead_letters(envelope* message) noexcept {
   }
 }
 
-bool acquire_permit(worker& worker, cell* actor, envelope* message, envelope*& displaced) noexcept {
+template <bool IsUrgent>
+static bool acquire_in_class(worker& worker, cell* actor, envelope* message,
+                             envelope*& displaced) noexcept {
+  constexpr auto kind = IsUrgent ? envelope_kind::urgent : envelope_kind::message;
   mailbox_bound& bound = *actor->rare->bound;
-  if (message->kind != envelope_kind::message || (message->flags & envelope::passes_bound) != 0 ||
+  if (message->kind != kind || (message->flags & envelope::passes_bound) != 0 ||
       message->tag < bound.exempt) {
     return true;
   }
   if (bound.overflow == overflow::backpressure) {
     if ((message->flags & envelope::has_permit) == 0 &&
-        reserve(handle_of(actor)) != permit_state::reserved) {
+        reserve(handle_of(actor), IsUrgent) != permit_state::reserved) {
       log_overflow(worker.system, handle_of(actor));
       return false;
     }
-  } else if (bound.waiting < bound.capacity) {
-    ++bound.waiting;
+  } else if (bound.class_of(IsUrgent).waiting < bound.capacity) {
+    ++bound.class_of(IsUrgent).waiting;
   } else if (bound.overflow == overflow::drop_new) {
     return false;
   } else {
     CASTY_ASSERT(bound.overflow == overflow::drop_oldest, "each overflow policy has a branch");
-    displaced = actor->mail.take_first(
-        [](const envelope* each) { return each->kind == envelope_kind::counted; });
+    envelope_queue& queue = IsUrgent ? front_of(actor).urgent : actor->mail;
+    displaced =
+        queue.take_first([](const envelope* each) { return each->kind == envelope_kind::counted; });
   }
   message->kind = envelope_kind::counted;
   return true;
 }
 
+bool acquire_permit(worker& worker, cell* actor, envelope* message, envelope*& displaced) noexcept {
+  return acquire_in_class<false>(worker, actor, message, displaced);
+}
+
+bool acquire_urgent_permit(worker& worker, cell* actor, envelope* message,
+                           envelope*& displaced) noexcept {
+  return acquire_in_class<true>(worker, actor, message, displaced);
+}
+
+void release_urgent_permit(worker& worker, cell* actor) noexcept {
+  mailbox_bound& bound = *actor->rare->bound;
+  if (bound.record == 0) {
+    CASTY_ASSERT(bound.urgent.waiting != 0, "a mailbox counts each of its messages once");
+    --bound.urgent.waiting;
+  } else {
+    end_current(worker, actor);
+    unreserve(handle_of(actor), true);
+    accept_blocked_sends(worker, actor, true);
+  }
+}
+
 void release_permit_of_message(worker& worker, cell* actor) noexcept {
   mailbox_bound& bound = *actor->rare->bound;
   if (bound.record == 0) {
-    CASTY_ASSERT(bound.waiting != 0, "a mailbox counts each of its messages once");
-    --bound.waiting;
+    CASTY_ASSERT(bound.ordinary.waiting != 0, "a mailbox counts each of its messages once");
+    --bound.ordinary.waiting;
   } else if (bound.counts_current) {
     end_current(worker, actor);
     bound.has_current = true;
   } else {
-    unreserve(handle_of(actor));
-    accept_blocked_sends(worker, actor);
+    unreserve(handle_of(actor), false);
+    accept_blocked_sends(worker, actor, false);
   }
 }
 
 void end_current(worker& worker, cell* actor) noexcept {
   if (std::exchange(actor->rare->bound->has_current, false)) {
-    unreserve(handle_of(actor));
-    accept_blocked_sends(worker, actor);
+    unreserve(handle_of(actor), false);
+    accept_blocked_sends(worker, actor, false);
   }
 }
 
@@ -349,26 +386,28 @@ std::uint32_t waiting_at(const actor_handle& actor) noexcept {
 }
 
 void on_blocked_send(worker& worker, cell* actor, blocked_send& made) noexcept {
+  const bool is_urgent = made.message->operations->is_urgent;
   if (actor == nullptr) {
     refuse(worker, made, dead_letter_reason::no_such_actor);
   } else if ((actor->flags & ending) != 0 || (actor->flags & bounded) == 0) {
     refuse(worker, made, dead_letter_reason::stopped);
-  } else if (actor->rare->bound->blocked_sends.empty() &&
-             reserve(handle_of(actor)) == permit_state::reserved) {
+  } else if (actor->rare->bound->class_of(is_urgent).blocked_sends.empty() &&
+             reserve(handle_of(actor), is_urgent) == permit_state::reserved) {
     accept(worker, made);
   } else {
-    actor->rare->bound->blocked_sends.push_back(std::move(made));
+    actor->rare->bound->class_of(is_urgent).blocked_sends.push_back(std::move(made));
   }
 }
 
-bool try_acquire_permit(const actor_handle& to) noexcept {
-  return reserve(to) != permit_state::full;
+bool try_acquire_permit(const actor_handle& to, bool is_urgent) noexcept {
+  return reserve(to, is_urgent) != permit_state::full;
 }
 
 void prepare_message(const actor_handle& to, envelope* open) {
   open->tag = translate(to.table, open->tag);
   if ((to.table & may_be_full) != 0) {
-    open->flags = try_acquire_permit(to) ? envelope::has_permit : envelope::found_full;
+    const bool is_urgent = open->kind == envelope_kind::urgent;
+    open->flags = try_acquire_permit(to, is_urgent) ? envelope::has_permit : envelope::found_full;
     if (open->flags == envelope::found_full && throws_when_full(to)) {
       free_envelope(open);
       throw error(errc::mailbox_full, path_text_of(to));
@@ -378,13 +417,13 @@ void prepare_message(const actor_handle& to, envelope* open) {
 
 void withdraw_message(const actor_handle& to, envelope* open) noexcept {
   if ((open->flags & envelope::has_permit) != 0) {
-    release_permit(to);
+    release_permit(to, open->kind == envelope_kind::urgent);
   }
   free_envelope(open);
 }
 
-void release_permit(const actor_handle& to) noexcept {
-  unreserve(to);
+void release_permit(const actor_handle& to, bool is_urgent) noexcept {
+  unreserve(to, is_urgent);
   // A sender may have begun to wait for this permit while no message is left that would release
   // another one.
   post(make_system_message<nothing>(system_message::permit_released, to));
@@ -392,7 +431,8 @@ void release_permit(const actor_handle& to) noexcept {
 
 void on_permit_released(worker& worker, cell* actor) noexcept {
   if ((actor->flags & ending) == 0 && (actor->flags & bounded) != 0) {
-    accept_blocked_sends(worker, actor);
+    accept_blocked_sends(worker, actor, true);
+    accept_blocked_sends(worker, actor, false);
   }
 }
 

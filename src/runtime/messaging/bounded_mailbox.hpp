@@ -3,7 +3,7 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
+#include <list>
 
 #include "casty/core/mailbox.hpp"
 #include "casty/core/pending_send.hpp"
@@ -41,16 +41,26 @@ void lost_to_dead_letters(worker& worker, overflowed_message& lost) noexcept;
 // Makes a message a dead letter without the worker of the receiver, whose thread may be blocked.
 void overflow_to_dead_letters(envelope* message) noexcept;
 
+// Ordinary and urgent messages each have the whole capacity of a mailbox.
+struct bounded_class {
+  std::uint32_t waiting = 0;  // messages in the mailbox; not used with backpressure
+  std::list<blocked_send> blocked_sends;
+};
+
 // The bound of a mailbox. Threads: the actor's worker, except for the counter that `record` names.
 struct mailbox_bound {
   std::uint32_t capacity = 0;
   casty::overflow overflow = casty::overflow::drop_new;
-  std::uint32_t waiting = 0;    // messages in the mailbox; not used with backpressure
   std::uint32_t record = 0;     // the number of its permit counter; only with backpressure
   std::uint16_t exempt = 0;     // so many messages at the front of the protocol do not count
   bool counts_current = false;  // a message keeps its permit until it has been handled
   bool has_current = false;
-  std::deque<blocked_send> blocked_sends;
+  bounded_class ordinary;
+  bounded_class urgent;
+
+  [[nodiscard]] bounded_class& class_of(bool is_urgent) noexcept {
+    return is_urgent ? urgent : ordinary;
+  }
 };
 
 // Gives a new actor its bound, before another thread has a ref to the actor.
@@ -67,6 +77,10 @@ void free_bound(cell* actor) noexcept;
                                   envelope*& displaced) noexcept;
 // A message has left the mailbox to be handled.
 void release_permit_of_message(worker& worker, cell* actor) noexcept;
+// The same two steps for an urgent message.
+[[nodiscard]] bool acquire_urgent_permit(worker& worker, cell* actor, envelope* message,
+                                         envelope*& displaced) noexcept;
+void release_urgent_permit(worker& worker, cell* actor) noexcept;
 // The actor has finished its current message.
 void end_current(worker& worker, cell* actor) noexcept;
 

@@ -10,6 +10,7 @@
 #include "runtime/messaging/bounded_mailbox.hpp"
 #include "runtime/messaging/dead_letters.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
+#include "runtime/messaging/urgent_messages.hpp"
 #include "runtime/state/traffic_sample.hpp"
 
 namespace casty::detail {
@@ -209,6 +210,8 @@ void worker::deliver(envelope* message) noexcept {
     deliver_message(message->actor, message->generation, message);
   } else if (message->kind == envelope_kind::reply) {
     deliver_reply(*this, ask_of(message));
+  } else if (message->kind == envelope_kind::urgent) {
+    deliver_urgent(*this, message);
   } else {
     handle_system_message(message);
   }
@@ -245,6 +248,10 @@ void end_pause_for_ask(worker& worker, cell* actor) noexcept {
 }
 
 void worker::enqueue(cell* actor, envelope* message) noexcept {
+  if (is_urgent_entry(message)) [[unlikely]] {
+    enqueue_urgent(*this, actor, message);
+    return;
+  }
   ++arrived;
   actor->mail.push(message);
   if ((actor->flags & busy) == 0) {
@@ -276,19 +283,11 @@ void post_reply(cell* actor, std::uint32_t generation, envelope* message) noexce
   if (cell* holder = holding_actor()) [[unlikely]] {
     holder->rare->deferred_replies.push(message);
   } else {
-    post_message(actor, generation, message);
+    post_message({actor, generation, 0}, message);
   }
 }
 
-void post_to_other_worker(envelope* message) noexcept {
-  if (has_ended_for(message)) [[unlikely]] {
-    current_worker->deliver(message);
-    return;
-  }
-  if ((message->flags & envelope::found_full) != 0) [[unlikely]] {
-    overflow_to_dead_letters(message);
-    return;
-  }
+[[gnu::always_inline]] static inline void push_to_owner(envelope* message) noexcept {
   worker_inbox* to = nullptr;
   bool is_taken = false;
   {
@@ -304,6 +303,30 @@ void post_to_other_worker(envelope* message) noexcept {
     end_sampled_send(*sample, *to, message, is_taken);
   } else {
     end_send(*to, message, is_taken);
+  }
+}
+
+[[gnu::noinline]] static void post_urgent_or_refused(envelope* message) noexcept {
+  const cell* const actor = message->actor;
+  if (current_worker != nullptr && message->kind == envelope_kind::urgent &&
+      load(actor->generation) != message->generation) {
+    current_worker->deliver(message);  // see `has_ended_for`
+  } else if ((message->flags & envelope::found_full) != 0) {
+    overflow_to_dead_letters(message);
+  } else {
+    push_to_owner(message);
+    interrupt_worker_of(actor);
+  }
+}
+
+void post_to_other_worker(envelope* message) noexcept {
+  constexpr auto urgent_bit = static_cast<std::uint8_t>(envelope_kind::urgent);
+  if (has_ended_for(message)) [[unlikely]] {
+    current_worker->deliver(message);
+  } else if (has_any_bit<urgent_bit, envelope::found_full>(message)) [[unlikely]] {
+    post_urgent_or_refused(message);
+  } else {
+    push_to_owner(message);
   }
 }
 

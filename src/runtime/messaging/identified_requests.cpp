@@ -11,6 +11,7 @@
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/messaging/traced_messages.hpp"
+#include "runtime/messaging/urgent_messages.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
 
@@ -60,9 +61,13 @@ identified_message::~identified_message() {
 
 void post_identified(const identified_request& request, envelope* message) {
   const actor_handle to{message->actor, message->generation, 0};
+  const bool is_urgent = message->kind == envelope_kind::urgent;
   attach_trace(message);
   post(make_system_message<identified_message>(system_message::identified_request, to, request,
                                                message));
+  if (is_urgent) {
+    interrupt_worker_of(to.actor);
+  }
 }
 
 void post_published(envelope* message) {
@@ -86,7 +91,7 @@ void post_ask(const identified_request& request, envelope* message,
   attach_trace(message);
   envelope* const carrier = make_system_message<identified_message>(
       system_message::identified_request, to, request, message);
-  carrier->kind = envelope_kind::message;
+  carrier->kind = message->kind;
   carrier->flags = carrier_flag | envelope::of_ask;
   if (request.operations != nullptr && queue == nullptr) {
     carrier->flags |= envelope::passes_bound;

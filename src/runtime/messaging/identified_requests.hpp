@@ -1,8 +1,8 @@
 /// @file
 /// The envelope that carries a request with its id, or an ask that an entity may skip.
 ///
-/// The carrier of an ask is of kind `message`, so that a bounded mailbox counts it. It has the
-/// `carrier_flag`. Other carriers are system messages.
+/// The carrier of an ask has the kind of its message, so that a bounded mailbox counts it. It has
+/// the `carrier_flag`. Other carriers are system messages.
 #pragma once
 
 #include <memory>

@@ -57,7 +57,7 @@ void attach(envelope* message, trace_context context) noexcept {
 }  // namespace
 
 void attach_current_trace(envelope* message) noexcept {
-  if (message->kind != envelope_kind::message) {
+  if (message->kind != envelope_kind::message && message->kind != envelope_kind::urgent) {
     return;
   }
   attach(message, current_trace);

@@ -21,16 +21,20 @@ inline constexpr std::uint8_t carrier_flag = 32;
 inline constexpr std::uint8_t travelling_flags =
     envelope::mailbox_flags | envelope::of_ask | carrier_flag | traced_flag;
 
-/// True for an envelope that has one of these flags, or is not of kind `message`. One instruction
-/// tests all that.
-[[nodiscard, gnu::always_inline]] inline bool is_special(const envelope* queued) noexcept {
+/// Tests bits of the kind and of the flags with one instruction.
+template <std::uint8_t OfKind, std::uint8_t OfFlags>
+[[nodiscard, gnu::always_inline]] inline bool has_any_bit(const envelope* queued) noexcept {
   static_assert(offsetof(envelope, flags) == offsetof(envelope, kind) + 1);
-  constexpr auto mask =
-      std::bit_cast<std::uint16_t>(std::array<std::uint8_t, 2>{255, traced_flag | carrier_flag});
+  constexpr auto mask = std::bit_cast<std::uint16_t>(std::array<std::uint8_t, 2>{OfKind, OfFlags});
   std::uint16_t both = 0;
   std::memcpy(&both, reinterpret_cast<const char*>(queued) + offsetof(envelope, kind),
               sizeof(both));
   return (both & mask) != 0;
+}
+
+/// True for an envelope that is traced, is a carrier, or is not of kind `message`.
+[[nodiscard, gnu::always_inline]] inline bool is_special(const envelope* queued) noexcept {
+  return has_any_bit<255, traced_flag | carrier_flag>(queued);
 }
 
 /// Gives a message the trace of this thread.

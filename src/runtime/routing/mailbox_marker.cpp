@@ -41,4 +41,9 @@ void post_marker(const actor_handle& to, marker_handler reached, unsigned router
                                            std::move(reached), routers_max));
 }
 
+void read_failures(const actor_handle& to, marker_handler reached) {
+  post(make_system_message<mailbox_marker>(system_message::call, to, worker_call{&reach_marker},
+                                           std::move(reached), 0U));
+}
+
 }  // namespace casty::detail

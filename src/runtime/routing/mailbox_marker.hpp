@@ -25,5 +25,7 @@ using marker_handler = std::function<void(std::uint32_t failures)>;
 ///
 /// @param routers_max  The marker passes so many routers in a row, because groups may form a cycle.
 void post_marker(const actor_handle& to, marker_handler reached, unsigned routers_max = 3);
+/// Calls `reached` without a wait in the mailbox, so before later urgent messages are handled.
+void read_failures(const actor_handle& to, marker_handler reached);
 
 }  // namespace casty::detail

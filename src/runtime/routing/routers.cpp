@@ -9,6 +9,7 @@
 #include "casty/runtime/context.hpp"
 #include "core/mix_bits.hpp"
 #include "runtime/messaging/bounded_mailbox.hpp"
+#include "runtime/messaging/urgent_messages.hpp"
 #include "runtime/routing/routers.hpp"
 #include "runtime/system/engine.hpp"
 
@@ -130,7 +131,7 @@ router::send_outcome router::offer(worker& worker, envelope* message,
   // Messages of timers may exceed the bound of the routee's mailbox, too.
   std::uint8_t flags = message->flags & envelope::passes_bound;
   if (flags == 0 && (to.table & may_be_full) != 0) {
-    if (!try_acquire_permit(to)) {
+    if (!try_acquire_permit(to, message->kind == envelope_kind::urgent)) {
       return send_outcome::full;
     }
     flags = envelope::has_permit;
@@ -311,13 +312,14 @@ void reroute(worker& worker, cell* actor, const shared<snapshot>& shown) {
   router.show(shown.get());
   if (!router.held().empty()) {
     worker.arrived += router.held().size();
+    return_urgent(actor, router.held());
     if (worker.running == actor) {
       // The remaining messages of the current turn come after these.
       rare_data_of(actor).unstashed.append(router.held());
       actor->flags |= yielding;
       return;
     }
-    actor->mail.prepend(router.held());
+    put_first(actor, router.held());
     if ((actor->flags & busy) == 0) {
       worker.schedule(actor);
     }

@@ -31,16 +31,23 @@ bool is_for_any_node(call_kind kind) noexcept {
 // A failure in between, such as that of a write, fails the call, and so becomes a gap.
 void post_publication(const actor_handle& entity, const detail::open_call& call,
                       const detail::message_sealer* sealers) {
-  const auto first_count = std::make_shared<std::atomic<std::uint32_t>>();
-  detail::post_marker(entity, [first_count](std::uint32_t failures) { *first_count = failures; });
+  const auto first_count = std::make_shared<std::atomic<std::uint32_t>>(UINT32_MAX);
+  const auto note_count = [first_count](std::uint32_t failures) {
+    *first_count = std::min(first_count->load(), failures);
+  };
+  detail::post_marker(entity, note_count);
   detail::call_result outcome;
   try {
     detail::stored_message stored = call.content.message;
     for (const std::string& each : call.content.values) {
       stored.bytes = each;
       const auto [position, message] = detail::read_message(call.readers, stored);
-      detail::post_published(
-          sealers[position](entity, static_cast<std::uint16_t>(position), message.get()));
+      detail::envelope* const sealed =
+          sealers[position](entity, static_cast<std::uint16_t>(position), message.get());
+      if (sealed->operations->is_urgent) {  // it overtakes the first marker
+        detail::read_failures(entity, note_count);
+      }
+      detail::post_published(sealed);
     }
   } catch (const std::exception& failed) {
     outcome = {errc::schema_mismatch, failed.what()};

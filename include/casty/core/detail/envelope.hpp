@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "casty/core/detail/block.hpp"
+#include "casty/core/detail/urgent.hpp"
 #include "casty/core/error.hpp"
 #include "casty/meta/type_name.hpp"
 
@@ -45,6 +46,8 @@ enum class envelope_kind : std::uint8_t {
   watched_end,  // a `terminated` message, which is dropped if its watcher has unwatched
   reply,        // the head of an ask, with the reply or the failure
   system,       // a system message
+  front,        // stands in a mailbox for the messages that go first: see mailbox_front.hpp
+  urgent = 8,   // like `message`, for an urgent type; a bit of its own, so that a mask finds it
 };
 
 struct message_operations {
@@ -54,6 +57,7 @@ struct message_operations {
   std::uint32_t chain;              // offset of the free list for the block
   std::string_view name;
   bool is_own = false;  // the type is in the namespace casty
+  bool is_urgent = false;
 };
 
 struct envelope {
@@ -94,7 +98,8 @@ inline constexpr message_operations operations_of{
     message_bytes<Message>,
     detail::chain_of(message_bytes<Message>),
     meta::type_name<Message>,
-    meta::detail::pretty<Message>().starts_with("casty::")};
+    meta::detail::pretty<Message>().starts_with("casty::"),
+    marked_urgent<Message>};
 
 template <class Message>
 [[nodiscard, gnu::always_inline]] inline Message& payload_of(envelope* message) noexcept {
@@ -113,8 +118,9 @@ template <class Message>
   static_assert(alignof(Message) <= block_unit,
                 "casty::actor_ref: a message is aligned to more than 64 bytes; keep the "
                 "over-aligned part behind a pointer");
-  return ::new (detail::allocate_block(message_bytes<Message>)) envelope{
-      nullptr, to.actor, to.generation, tag, envelope_kind::message, 0, &operations_of<Message>};
+  constexpr auto kind = marked_urgent<Message> ? envelope_kind::urgent : envelope_kind::message;
+  return ::new (detail::allocate_block(message_bytes<Message>))
+      envelope{nullptr, to.actor, to.generation, tag, kind, 0, &operations_of<Message>};
 }
 
 template <class Message>
@@ -138,8 +144,13 @@ void post(envelope* message) noexcept;
 // Like `post`, for an envelope of kind `message`. The target is passed again because a load from
 // the envelope would have to wait for the store that has just written it.
 void post_message(cell* actor, std::uint32_t generation, envelope* message) noexcept;
+// For an envelope of kind `message` or `urgent`.
 inline void post_message(const actor_handle& to, envelope* message) noexcept {
-  post_message(to.actor, to.generation, message);
+  if (message->kind == envelope_kind::urgent) [[unlikely]] {
+    post(message);
+  } else {
+    post_message(to.actor, to.generation, message);
+  }
 }
 
 // Translates the position of a message through the table of a narrowed ref.

@@ -36,6 +36,7 @@ inline constexpr casty::detail::message_operations received_operations = [] {
   static_assert(casty::detail::message_offset<received_message<Message>> ==
                 casty::detail::message_offset<Message>);
   made.name = meta::type_name<Message>;
+  made.is_urgent = casty::detail::marked_urgent<Message>;
   return made;
 }();
 
@@ -65,7 +66,12 @@ void message_transfer<Message>::deliver(const casty::detail::actor_handle& to, u
         ::new (storage) received_message<Message>{std::move(message), source, source.origin()};
       });
   sealed->operations = &received_operations<Message>;
-  casty::detail::post_message(to, sealed);
+  if constexpr (casty::detail::marked_urgent<Message>) {
+    sealed->kind = casty::detail::envelope_kind::urgent;
+    casty::detail::post(sealed);
+  } else {
+    casty::detail::post_message(to.actor, to.generation, sealed);
+  }
 }
 
 template <class Message>

@@ -33,6 +33,7 @@ class repeated_request {
   const duration deadline;  // from the start of the request
   sender_kind sender = sender_kind::unknown;
   bool avoids_backlog = false;  // it fails at once while the queue of its sender stands
+  bool is_urgent = false;
   request_key key = {};
 };
 

@@ -120,7 +120,8 @@ template <template <class> class Ask, class Protocol, class Message, class Asker
           new typed_request<Protocol, Message>(route.id, std::move(request), route.deadline));
       sent->sender = detail::kind_of_asker(asker);
       sent->key = complete;
-      sent->avoids_backlog = route.type.protocol != nullptr;
+      sent->is_urgent = marked_urgent<Message>;
+      sent->avoids_backlog = route.type.protocol != nullptr && !marked_urgent<Message>;
       if (shard.actor != nullptr) {
         detail::start_request(shard, std::move(sent));
       } else {

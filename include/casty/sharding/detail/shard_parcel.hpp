@@ -59,7 +59,8 @@ void append_key(std::string& entity, const request_key& key);
 /// Removes the key from the text.
 [[nodiscard]] request_key take_key(std::string& entity) noexcept;
 
-/// A message to an entity.
+/// A message to an entity. It is never urgent itself: the owner of a shard drops forwarded messages
+/// that a direct one has overtaken.
 template <class Message>
 struct routed {
   shard_header header;
@@ -120,6 +121,7 @@ class shard_parcel {
   request_key key = {};
   bool is_repeated = false;  // by its sender, so it need not wait in a long queue
   bool is_quiet = false;     // it does not count as a use of the entity
+  bool is_urgent = false;
   // From its first wait on, it counts toward a limit of its type.
   std::atomic<std::size_t>* counted_in = nullptr;
   std::size_t counted_bytes = 0;
