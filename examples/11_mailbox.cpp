@@ -1,4 +1,5 @@
 // Bounded mailboxes: messages that are dropped, messages that are refused, and a sender that waits.
+// Also an urgent message, and a stash with a limit.
 #include <cstdio>
 #include <string>
 
@@ -53,6 +54,43 @@ behavior<Hurry> hurried() {
 }
 // end of part
 
+// part: an urgent message
+struct Report {
+  static constexpr bool casty_urgent = true;
+};
+// end of part
+struct Printed {};
+struct Spooler : casty::protocol<Print, Printed, Report> {};
+
+// part: one job at a time
+behavior<Spooler> spooler() {
+  using Context = casty::actor_context<Spooler>;
+  return behaviors::with_state<Spooler>(
+      false,
+      [](Context& ctx, bool& is_busy, const Print& m) -> casty::outcome {
+        if (!is_busy) {
+          is_busy = true;
+          std::printf("printing %d\n", m.number);
+          ctx.self().tell(Printed{});  // a real device would send this later
+        } else if (ctx.stashed() < 2) {
+          ctx.stash(m);
+        } else {
+          return behaviors::unhandled;  // a dead letter; an ask would fail
+        }
+        return behaviors::same;
+      },
+      [](Context& ctx, bool& is_busy, Printed) {
+        is_busy = false;
+        ctx.unstash(1);
+        return behaviors::same;
+      },
+      [](bool& is_busy, Report) {
+        std::puts(is_busy ? "busy" : "idle");
+        return behaviors::same;
+      });
+}
+// end of part
+
 void run(casty::actor_system& system) {
   system.event_stream().subscribe([](const casty::dead_letter& letter) {
     std::printf("dead letter: %s, %s\n", std::string(letter.message).c_str(),
@@ -68,6 +106,15 @@ void run(casty::actor_system& system) {
   auto slow = system.spawn(printer(), "slow",
                            {.mailbox = {.capacity = 1, .overflow = casty::overflow::backpressure}});
   system.spawn(flooder()).tell(Flood{slow});
+  system.drain();
+
+  system.spawn(behaviors::setup<Spooler>([](casty::actor_context<Spooler>& ctx) {
+    for (int number = 1; number <= 4; ++number) {
+      ctx.self().tell<Print>(number);
+    }
+    ctx.self().tell(Report{});  // overtakes the four jobs
+    return spooler();
+  }));
   system.drain();
 }
 
@@ -94,3 +141,8 @@ int main() {
 // 12
 // 13
 // 14
+// idle
+// printing 1
+// dead letter: Print, unhandled
+// printing 2
+// printing 3

@@ -113,7 +113,7 @@ class actor_ref {
           seal<Bare>([&](void* storage) { ::new (storage) Bare(std::forward<Message>(message)); });
       permit.to = nullptr;
       prepared->flags = detail::envelope::has_permit;
-      detail::post_message(to_, prepared);
+      detail::post_sealed<detail::marked_urgent<Bare>>(to_, prepared);
     } else {
       tell(std::forward<Message>(message));
     }
@@ -177,11 +177,7 @@ class actor_ref {
         throw;
       }
     }
-    if constexpr (detail::marked_urgent<Message>) {
-      detail::post(open);
-    } else {
-      detail::post_message(to_.actor, to_.generation, open);
-    }
+    detail::post_sealed<detail::marked_urgent<Message>>(to_, open);
   }
 
   template <class Message>
@@ -220,7 +216,7 @@ struct ref_access {
   }
   template <class Message>
   static void reply(const actor_handle& to, Message&& message) {
-    post_message(to, seal<Message>(to, std::move(message)));
+    detail::post_sealed<marked_urgent<Message>>(to, seal<Message>(to, std::move(message)));
   }
   template <class Message, class Protocol>
   [[nodiscard]] static std::uint16_t tag(const actor_ref<Protocol>& ref) noexcept {

@@ -34,7 +34,7 @@ template <std::uint8_t OfKind, std::uint8_t OfFlags>
 
 /// True for an envelope that is traced, is a carrier, or is not of kind `message`.
 [[nodiscard, gnu::always_inline]] inline bool is_special(const envelope* queued) noexcept {
-  return has_any_bit<255, traced_flag | carrier_flag>(queued);
+  return has_any_bit < 255, traced_flag | carrier_flag > (queued);
 }
 
 /// Gives a message the trace of this thread.

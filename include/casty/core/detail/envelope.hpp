@@ -152,6 +152,15 @@ inline void post_message(const actor_handle& to, envelope* message) noexcept {
     post_message(to.actor, to.generation, message);
   }
 }
+// The same without a test, where the type is known.
+template <bool IsUrgent>
+[[gnu::always_inline]] inline void post_sealed(const actor_handle& to, envelope* message) noexcept {
+  if constexpr (IsUrgent) {
+    detail::post(message);
+  } else {
+    detail::post_message(to.actor, to.generation, message);
+  }
+}
 
 // Translates the position of a message through the table of a narrowed ref.
 [[nodiscard]] std::uint16_t translate(std::uint32_t table, unsigned position) noexcept;

@@ -23,8 +23,9 @@ namespace detail {
 
 // `Given` is deduced for a forwarding reference, so it equals `Message` if that is moved.
 template <class Given, class Message>
-concept can_be_stashed = __is_same(Given, Message) || meta::is_copyable<Message> ||
-                         (__is_constructible(Message, Given) && !__is_constructible(Message, const Message&));
+concept can_be_stashed =
+    __is_same(Given, Message) || meta::is_copyable<Message> ||
+    (__is_constructible(Message, Given) && !__is_constructible(Message, const Message&));
 
 void stash(cell* actor, envelope* message);
 void unstash(cell* actor, std::size_t count) noexcept;

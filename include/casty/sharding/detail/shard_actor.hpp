@@ -64,7 +64,7 @@ template <class Protocol, class Message>
         *entity, static_cast<std::uint16_t>(position),
         [&](void* storage) { ::new (storage) Message(std::move(message.message)); });
     sealed->flags = message.header.sender == sender_kind::unknown ? 0 : envelope::of_ask;
-    detail::post_message(*entity, sealed);
+    detail::post_sealed<marked_urgent<Message>>(*entity, sealed);
   } else {
     ref_access::make<Protocol>(*entity).tell(std::move(message.message));
   }

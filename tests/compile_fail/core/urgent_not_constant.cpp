@@ -1,0 +1,13 @@
+// expect: urgent_mark_is_not_a_constant*Halt*the member is not a static constant
+// flags: -Werror=deprecated-declarations
+#include "casty/actor.hpp"
+
+struct Halt {
+#ifdef CASTY_CONTROL
+  static constexpr bool casty_urgent = true;
+#else
+  bool casty_urgent = true;
+#endif
+};
+
+void halt(casty::actor_ref<Halt> to) { to.tell(Halt{}); }

@@ -1,0 +1,12 @@
+// expect: urgent_mark_on_protocol*Alarms*a protocol cannot be urgent
+// flags: -Werror=deprecated-declarations
+#include "casty/actor.hpp"
+
+struct Halt {};
+struct Alarms : casty::protocol<Halt> {
+#ifndef CASTY_CONTROL
+  static constexpr bool casty_urgent = true;
+#endif
+};
+
+void halt(casty::actor_ref<Alarms> to) { to.tell(Halt{}); }
