@@ -75,8 +75,8 @@ void interrupt_worker_of(const cell* actor) noexcept {
 
 void return_urgent(cell* actor, envelope_queue& entries) noexcept {
   envelope_queue urgent;
-  for (envelope_queue all = std::exchange(entries, {}); !all.empty();) {
-    envelope* const entry = all.pop();
+  for (envelope_queue unsorted = std::exchange(entries, {}); !unsorted.empty();) {
+    envelope* const entry = unsorted.pop();
     (is_urgent_entry(entry) ? urgent : entries).push(entry);
   }
   if (!urgent.empty()) {

@@ -1,5 +1,6 @@
 // expect: urgent_mark_is_not_a_constant*Halt*the member is not a static constant
 // flags: -Werror=deprecated-declarations
+// lines: g++ 16 clang 30
 #include "casty/actor.hpp"
 
 struct Halt {
