@@ -163,7 +163,8 @@ census_result take_census(detail::worker_pool& system, detail::census::visitor v
   const std::weak_ptr<detail::census> running = shared;
   const std::vector<detail::worker*> workers = system.all_workers();
   for (detail::worker* const each : workers) {
-    if (each->stats.round_age(system.now().count()) < silence_ns) {
+    const std::int64_t now = system.now().count();
+    if (each->stats.round_age(now) + each->inbox->overdue_ns(now) < silence_ns) {
       begin_census(shared, *each->inbox);
     } else {
       result.is_complete = result.is_complete && each->use != detail::worker_use::actors;

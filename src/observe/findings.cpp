@@ -49,7 +49,8 @@ std::vector<std::string> add_blocked_handlers(std::vector<finding>& to, detail::
     }
     const std::string consequence =
         is_shared ? "It blocks worker " + std::to_string(each->number) + ", and all actors on it."
-                  : "Messages wait for its dedicated thread.";
+        : each->use == detail::worker_use::local ? "Messages wait for its local worker."
+                                                 : "Messages wait for its dedicated thread.";
     named.push_back(row->shown_path());
     to.push_back({"blocked_handler",
                   named.back() + ' ' + row->activity + ", and has not returned for " +

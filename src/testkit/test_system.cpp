@@ -218,7 +218,7 @@ std::string test_system::busy_actors() const {
       names.push_back(std::move(text));
     }
   };
-  for (const auto& each : pool_of(*inside()).workers) {
+  for (const auto& each : pool_of(*inside()).all_workers()) {
     each->runnable().visit(shown, [&](const casty::detail::cell* actor) {
       list(actor, casty::detail::next_message_of(actor));
     });
@@ -281,7 +281,7 @@ void test_system::expect_balanced() const {
 
 std::vector<std::string> test_system::living_actors() const {
   std::vector<any_ref> actors;
-  for (const auto& each : pool_of(*inside()).workers) {
+  for (const auto& each : pool_of(*inside()).all_workers()) {
     list_actors(each->first_top, actors);
     list_moving(*each, actors);
   }

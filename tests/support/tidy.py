@@ -219,6 +219,8 @@ def vague_names(tree):
         code = tree.code[name]
         for match in VAGUE_NAME.finditer(code):
             declaration = code[code.rfind(";", 0, match.start()) + 1 : match.start()]
+            if match[1] == "local_worker_id":  # a spawn reads `{.on = &gui}`
+                continue
             if match[1] not in KEYWORDS and "CASTY_DEPRECATED_FIELD" not in declaration:
                 line = code.count("\n", 0, match.start(2)) + 1
                 yield f"{name}:{line}: '{match[2]}' does not say what it holds"

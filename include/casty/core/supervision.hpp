@@ -147,8 +147,9 @@ struct one_for_one_strategy {
 };
 
 /// Restarts or stops all siblings together. A restart or stop also applies to all other children of
-/// the same parent with an all-for-one strategy, except those on dedicated threads. For an actor
-/// without a parent, it applies only to the actor itself.
+/// the same parent with an all-for-one strategy, except those on dedicated threads, or on a
+/// `local_worker` that does not run the parent. For an actor without a parent, it applies only to
+/// the actor itself.
 struct all_for_one_strategy {
   std::uint32_t max_restarts = 3;
   duration within = duration::seconds(60);

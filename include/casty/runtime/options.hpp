@@ -2,6 +2,7 @@
 /// Options for creating an actor system, and for spawning an actor.
 #pragma once
 
+#include <cstdint>
 #include <string_view>
 
 #include "casty/config/shared_configuration.hpp"
@@ -33,10 +34,29 @@ struct system_options {
   duration drain_timeout = duration::seconds(-1);
 };
 
+class local_worker;
+
+/// Identifies a `local_worker`, or none. Unlike a pointer, it may outlive the worker, as the
+/// options of a pool do.
+class local_worker_id {
+ public:
+  constexpr local_worker_id() noexcept = default;
+  local_worker_id(const local_worker* worker) noexcept;
+
+  /// Unique in the process; 0 for none.
+  [[nodiscard]] constexpr std::uint64_t number() const noexcept { return number_; }
+
+ private:
+  std::uint64_t number_ = 0;
+};
+
 /// Options of an actor. The configuration provides missing options.
 struct spawn_options {
   casty::mailbox mailbox = {.capacity = mailbox::as_configured};
   casty::dispatcher dispatcher = dispatcher::as_configured;
+  /// The `local_worker` that runs the actor: `.on = &gui`. The spawn throws bad_argument if that
+  /// worker has stopped or belongs to another system, or if `dispatcher` is set, too.
+  local_worker_id on = {};
 };
 
 }  // namespace casty

@@ -41,7 +41,8 @@ void log_longest_mailbox(worker& growing, std::uint64_t backlog) {
         });
       });
   for (worker* const each : pool_of(growing.system).all_workers()) {
-    if (each->stats.round_age(growing.now) < blocked_round_ns) {
+    if (each->stats.round_age(growing.now) + each->inbox->overdue_ns(growing.now) <
+        blocked_round_ns) {
       begin_census(shared, *each->inbox);
     }
   }

@@ -160,7 +160,7 @@ bool worker::advance() noexcept {
   bool worked = !inbox->empty();
   drain_inbox();
   worked = expire() || worked;
-  if (chooses_ && pool_of(system).workers.size() > 1) {
+  if (chooses_ && use != worker_use::local && pool_of(system).workers.size() > 1) {
     worked = balance_load_at_random() || worked;
   }
   check_lap();

@@ -97,14 +97,20 @@ bool worker_pool::interrupt_turns() noexcept {
 // A worker whose system has terminated does nothing more: its inbox is closed.
 bool worker_pool::step(unsigned number) noexcept {
   worker& worker = worker_at(number);
-  return system_of(*worker.inbox) != nullptr && worker.advance();
+  return system_of(*worker.inbox) != nullptr &&
+         (includes_locals(number) ? locals->step_with(worker) : worker.advance());
 }
 
-bool worker_pool::has_ended(unsigned number) const noexcept { return worker_at(number).finished(); }
+bool worker_pool::has_ended(unsigned number) const noexcept {
+  return worker_at(number).finished() && (!includes_locals(number) || locals->have_stopped());
+}
 
 bool worker_pool::is_idle(unsigned number) const noexcept {
-  const worker& worker = worker_at(number);
-  return worker.left_to_do() == 0 && worker.inbox->empty();
+  const auto rests = [](const worker* each) {
+    return each->left_to_do() == 0 && each->inbox->empty();
+  };
+  return rests(&worker_at(number)) &&
+         (!includes_locals(number) || std::ranges::all_of(locals->workers(), rests));
 }
 
 duration worker_pool::next_due(unsigned number) const noexcept {
@@ -113,7 +119,14 @@ duration worker_pool::next_due(unsigned number) const noexcept {
     return duration::max();
   }
   worker.ask_timeouts.begin_spans(now().count());  // of asks made in the last turn
-  return duration::nanoseconds(worker.next_due());
+  std::int64_t due = worker.next_due();
+  if (includes_locals(number)) {
+    for (detail::worker* const each : locals->workers()) {
+      each->ask_timeouts.begin_spans(now().count());
+      due = std::min(due, each->next_due());
+    }
+  }
+  return duration::nanoseconds(due);
 }
 
 // The caller holds the lock.
@@ -185,6 +198,14 @@ void worker_pool::release_thread(worker& dedicated_worker) noexcept {
 }
 
 std::vector<worker*> worker_pool::all_workers() const {
+  std::vector<worker*> listed = scheduled_workers();
+  for (worker* const each : locals->workers()) {
+    listed.push_back(each);
+  }
+  return listed;
+}
+
+std::vector<worker*> worker_pool::scheduled_workers() const {
   std::vector<worker*> all_workers;
   const std::lock_guard lock(dedicated_mutex);
   for (const auto& each : workers) {
@@ -232,7 +253,7 @@ actor_system::message_counts worker_pool::totals() const noexcept {
 // counters).
 bool worker_pool::is_quiet(duration until, duration sleep_limit) {
   std::vector<worker_count> previous_counts;
-  const std::vector<worker*> current = all_workers();
+  const std::vector<worker*> current = scheduled_workers();
   for (int pass = 0; pass < 2; ++pass) {
     const auto request = std::make_shared<worker_counts_request>(current.size(), sleep_limit);
     for (std::size_t each = 0; each < current.size(); ++each) {
@@ -244,6 +265,10 @@ bool worker_pool::is_quiet(duration until, duration sleep_limit) {
       if (!platform.scheduler->wait(word_of(request->left), left, until)) {
         return false;
       }
+    }
+    // Local workers get no request, because their loops may not be running.
+    if (!locals->count(sleep_limit, request->counts)) {
+      return false;
     }
     std::uint64_t waiting = 0;
     std::uint64_t in_transit = 0;
@@ -260,8 +285,8 @@ bool worker_pool::is_quiet(duration until, duration sleep_limit) {
 }
 
 // The worker of the timers ends last, because callbacks of futures wait there while actors stop.
-void worker_pool::terminate_workers(const std::vector<worker*>& all_workers,
-                                    duration until) noexcept {
+duration worker_pool::terminate_workers(duration until) noexcept {
+  const std::vector<worker*> all_workers = scheduled_workers();
   worker* keeper = nullptr;
   for (worker* each : all_workers) {
     if (each->use == worker_use::timers) {
@@ -271,14 +296,16 @@ void worker_pool::terminate_workers(const std::vector<worker*>& all_workers,
               make_system_message<nothing>(system_message::terminate, actor_handle{}));
     }
   }
+  until = locals->terminate(until);
   if (keeper == nullptr) {
-    return;
+    return until;
   }
   for (std::uint32_t seen = ended_.load(std::memory_order_acquire);
        seen + 1 < all_workers.size() && platform.scheduler->wait(word_of(ended_), seen, until);
        seen = ended_.load(std::memory_order_acquire)) {
   }
   send_to(*keeper->inbox, make_system_message<nothing>(system_message::terminate, actor_handle{}));
+  return until;
 }
 
 }  // namespace casty::detail

@@ -10,6 +10,7 @@
 
 #include "casty/runtime/platform.hpp"
 #include "casty/runtime/system.hpp"
+#include "runtime/scheduler/local_workers.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
 
@@ -56,7 +57,8 @@ struct worker_pool : system_services, worker_loop {
   /// Whether no message was queued, handled or on its way at some moment during the call. Messages
   /// for handlers that sleep beyond `sleep_limit` do not count.
   [[nodiscard]] bool is_quiet(duration until, duration sleep_limit);
-  void terminate_workers(const std::vector<worker*>& all_workers, duration until) noexcept;
+  /// Returns the deadline for the end of the threads, which is `until` or earlier.
+  [[nodiscard]] duration terminate_workers(duration until) noexcept;
 
   std::vector<std::unique_ptr<worker>> workers;
   // Workers of blocking actors, and the worker of the timers. Workers do not end while the lock is
@@ -67,6 +69,7 @@ struct worker_pool : system_services, worker_loop {
   std::atomic<std::uint32_t> idle{0};  // changes whenever a worker runs out of work
   std::atomic<std::uint32_t> watching_idle{0};
   std::atomic<bool> has_shards{false};  // see network_worker.hpp
+  const std::unique_ptr<local_workers> locals = std::make_unique<local_workers>(*this);
   // The number of workers that request work. On its own cache line, because all workers read it.
   alignas(64) std::atomic<std::uint32_t> workers_wanting_work{0};
 
@@ -92,6 +95,12 @@ struct worker_pool : system_services, worker_loop {
   [[nodiscard]] worker* add_dedicated_worker(worker_use use);
   [[nodiscard]] worker_inbox& start_timekeeper() noexcept override;
   [[nodiscard]] worker& worker_at(unsigned number) const noexcept;
+  // All workers except the local ones.
+  [[nodiscard]] std::vector<worker*> scheduled_workers() const;
+  // A scheduler that steps the workers sees the local ones as a part of the first worker.
+  [[nodiscard]] bool includes_locals(unsigned number) const noexcept {
+    return number == 0 && !locals->empty();
+  }
 
   std::atomic<std::uint32_t> next_worker_number_{0};
   std::atomic<std::uint32_t> ended_{0};  // workers whose threads have ended

@@ -196,7 +196,7 @@ void default_platform::wake(unsigned worker) noexcept {
   worker_thread& woken = *threads_[worker];
   woken.is_woken.store(1, std::memory_order_seq_cst);
   if (!woken.is_in_io_driver.load(std::memory_order_seq_cst)) {
-    notify(word_of(woken.is_woken));
+    futex_notify(word_of(woken.is_woken));
     return;
   }
   io_driver_in_use_.fetch_add(1, std::memory_order_seq_cst);
@@ -257,7 +257,7 @@ void default_platform::park(unsigned worker, duration until) noexcept {
   worker_thread& thread = *threads_[worker];
   thread.awake_since_ns.store(INT64_MAX, std::memory_order_relaxed);
   if (worker != 0 || !wait_for_io(thread, until)) {
-    wait(word_of(thread.is_woken), 0, until);
+    futex_wait(word_of(thread.is_woken), 0, until);
   }
   thread.awake_since_ns.store(now().count(), std::memory_order_relaxed);
   thread.is_woken.exchange(0, std::memory_order_seq_cst);
@@ -266,6 +266,16 @@ void default_platform::park(unsigned worker, duration until) noexcept {
 
 bool default_platform::wait(const std::uint32_t& word, std::uint32_t value,
                             duration until) noexcept {
+  return loop_thread::caller_has_duties() ? loop_waits_.wait(word, value, until)
+                                          : futex_wait(word, value, until);
+}
+
+void default_platform::notify(const std::uint32_t& word) noexcept {
+  loop_waits_.notify(word);
+  futex_notify(word);
+}
+
+bool futex_wait(const std::uint32_t& word, std::uint32_t value, duration until) noexcept {
   const std::int64_t at = std::max<std::int64_t>(until.count(), 0);
   timespec deadline{};
   deadline.tv_sec = at / 1'000'000'000;
@@ -281,7 +291,7 @@ bool default_platform::wait(const std::uint32_t& word, std::uint32_t value,
   return true;
 }
 
-void default_platform::notify(const std::uint32_t& word) noexcept {
+void futex_notify(const std::uint32_t& word) noexcept {
   ::syscall(SYS_futex, &word, FUTEX_WAKE_PRIVATE, INT32_MAX, nullptr, nullptr, 0);
 }
 

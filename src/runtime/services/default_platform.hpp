@@ -8,10 +8,15 @@
 #include <vector>
 
 #include "casty/runtime/platform.hpp"
+#include "runtime/services/loop_thread.hpp"
 
 namespace casty::detail {
 
 struct worker_thread;
+
+/// Like `scheduler::wait` and `scheduler::notify`, but the waiting thread runs no local workers.
+bool futex_wait(const std::uint32_t& word, std::uint32_t value, duration until) noexcept;
+void futex_notify(const std::uint32_t& word) noexcept;
 
 struct default_platform final : clock, scheduler, random {
   /// @param count  The number of worker threads; 0 for one per usable processor.
@@ -60,6 +65,8 @@ struct default_platform final : clock, scheduler, random {
   std::atomic<std::uint32_t> awake_{0};
   std::atomic<std::uint32_t> is_resting_{0};
   std::atomic<std::uint32_t> has_ended_{0};
+
+  loop_waits loop_waits_;
 };
 
 }  // namespace casty::detail

@@ -14,6 +14,13 @@ struct ask_state;
 struct system_services;
 struct worker;
 
+// Takes the place of `scheduler::wake` for a worker whose thread the scheduler does not own.
+class inbox_listener {
+ public:
+  virtual ~inbox_listener() = default;
+  virtual void wake() noexcept = 0;
+};
+
 // The field `owner` of a cell points to the inbox of the worker on which the actor lives. An inbox
 // is never freed, because a stale ref may lead to it after the system has terminated. Then it is
 // closed.
@@ -50,6 +57,15 @@ struct alignas(64) worker_inbox {
   std::atomic<const ask_state*> timed_future{nullptr};  // see ask_times.cpp
   std::atomic<std::uint32_t> open_requests{0};          // see open_requests.hpp
   std::atomic<std::int64_t> lap_ns{0};                  // see `worker::check_lap`
+  // Only local workers set these two. `due_at` is the time from which the worker needs a run.
+  inbox_listener* listener = nullptr;
+  std::atomic<std::int64_t> due_at{INT64_MAX};
+
+  // The time for which a local worker has been waiting for its thread to run it.
+  [[nodiscard]] std::int64_t overdue_ns(std::int64_t now) const noexcept {
+    const std::int64_t due = due_at.load();
+    return due < now ? now - due : 0;
+  }
 
   // False if the inbox is closed. Then the envelope still belongs to the caller.
   [[nodiscard]] bool push(envelope* message) noexcept {

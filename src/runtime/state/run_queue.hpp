@@ -31,6 +31,8 @@ class run_queue {
     return taken;
   }
   [[nodiscard]] const cell* first() const noexcept { return first_; }
+  // Empties the queue, after another one has taken its actors with `prepend`.
+  void clear() noexcept { end_ = &first_; }
   // Puts the actors of another queue, which is not used afterwards, before these.
   void prepend(run_queue& earlier) noexcept {
     *earlier.end_ = first_;

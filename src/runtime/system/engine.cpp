@@ -15,6 +15,23 @@
 
 namespace casty::detail {
 
+namespace {
+
+constexpr duration loop_check_interval = duration::milliseconds(50);
+
+// The holder of the mutex may be waiting for the local workers of this thread.
+[[nodiscard]] std::unique_lock<std::mutex> lock_while_serving(std::mutex& mutex) {
+  while (loop_thread::caller_has_duties()) {
+    if (mutex.try_lock()) {
+      return {mutex, std::adopt_lock};
+    }
+    loop_thread::serve_briefly();
+  }
+  return std::unique_lock(mutex);
+}
+
+}  // namespace
+
 engine::engine(const system_options& options, const casty::platform& requested)
     : engine(options, requested, settings_of(options)) {}
 
@@ -74,7 +91,11 @@ bool engine::rest_within(duration timeout, duration sleep_limit) {
     const std::uint32_t seen = idle.load(std::memory_order_seq_cst);
     is_quiet = worker_pool::is_quiet(until, sleep_limit);
     if (!is_quiet) {
-      in_time = platform.scheduler->wait(word_of(idle), seen, until) && now() <= until;
+      // No notification tells a termination that the loop of a local worker has ended.
+      const bool checks_loops = is_terminating && owned_platform != nullptr && !locals->empty();
+      const duration next = checks_loops ? std::min(until, now() + loop_check_interval) : until;
+      in_time =
+          (platform.scheduler->wait(word_of(idle), seen, next) || next < until) && now() <= until;
     }
   }
   watching_idle.fetch_sub(1, std::memory_order_seq_cst);
@@ -132,7 +153,7 @@ bool engine::terminate(duration deadline) {
     throw error(errc::would_block, "a system cannot be terminated by one of its hooks");
   }
   // A second caller waits for the first one.
-  const std::lock_guard once(terminate_mutex_);
+  const std::unique_lock once = lock_while_serving(terminate_mutex_);
   if (is_terminating.exchange(true, std::memory_order_acq_rel)) {
     return !has_left_threads_.load(std::memory_order_acquire);
   }
@@ -161,8 +182,8 @@ bool engine::terminate(duration deadline) {
     terminated.store(true, std::memory_order_release);
   }
   const std::vector<worker*> current = all_workers();
-  terminate_workers(current, until);
-  const bool in_time = platform.scheduler->stop(until);
+  const bool in_time = platform.scheduler->stop(terminate_workers(until));
+  const bool have_locals_stopped = locals->detach();
   if (link != nullptr) {
     link->system_terminated();
   }
@@ -170,8 +191,10 @@ bool engine::terminate(duration deadline) {
     left_out.write_due(log, INT64_MAX);
   }
   if (!in_time) {
-    has_left_threads_.store(true, std::memory_order_release);
     log_unstopped(current, deadline);
+  }
+  if (!in_time || !have_locals_stopped) {
+    has_left_threads_.store(true, std::memory_order_release);
     return false;
   }
   for (worker* each : current) {

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "casty/core/error.hpp"
+#include "runtime/services/loop_thread.hpp"
 #include "runtime/services/node_link.hpp"
 #include "runtime/system/engine.hpp"
 
@@ -97,7 +98,19 @@ signal_wait::~signal_wait() {
 }
 
 void signal_wait::run() {
-  context_.run();
+  if (loop_thread::caller_has_duties()) {  // another thread waits, so that local workers can run
+    loop_thread& caller = *loop_thread::current();
+    std::atomic<bool> has_ended = false;
+    std::thread waiting([&] {
+      context_.run();
+      has_ended = true;
+      caller.signal();
+    });
+    caller.serve_until([&] { return has_ended.load(); }, duration::max());
+    waiting.join();
+  } else {
+    context_.run();
+  }
   end_waiting();
 }
 

@@ -113,15 +113,21 @@ namespace {
 
 [[nodiscard]] spawn_options settled_options(system_services& system, behavior_base& first,
                                             std::string_view name, const spawn_options& requested) {
+  if (requested.on.number() != 0 && requested.dispatcher != dispatcher::as_configured) {
+    throw error(errc::bad_argument, "spawn_options has both 'on' and 'dispatcher'; set only one");
+  }
   return system.config.get() == nullptr ? requested : configure(system, first, name, requested);
 }
 
 // Makes an actor, and tells another worker to adopt it.
 actor_handle spawn_on_other_worker(system_services& system, worker& home,
-                                   const spawn_request& request) {
+                                   const spawn_request& request, bool stops_at_once = false) {
   cell* actor = make_cell(system, home.inbox, request);
   const actor_handle made = self_of(actor);
   actor->flags |= unadopted;
+  if (stops_at_once) {
+    actor->flags |= stop_requested;
+  }
   send_to(*home.inbox, make_system_message<nothing>(system_message::adopt, handle_of(actor)));
   return made;
 }
@@ -198,6 +204,42 @@ actor_handle spawn_on(system_services& system, worker& home, const spawn_request
   return self_of(actor);
 }
 
+[[nodiscard]] bool involves_local_worker(const worker& parent_worker,
+                                         const spawn_options& options) noexcept {
+  return options.on.number() != 0 || parent_worker.use == worker_use::local;
+}
+
+// Spawns a child on a local worker, or the child of an actor there. Only the code chooses its
+// thread, because the configuration must not move an actor away from the thread of a GUI.
+actor_handle spawn_with_local_worker(worker& parent_worker, const spawn_request& configured,
+                                     dispatcher requested) {
+  worker_pool& pool = pool_of(parent_worker.system);
+  spawn_options options = configured.options;
+  options.dispatcher = requested;
+  const spawn_request request{configured.parent, configured.first, configured.name, options};
+  actor_handle made;
+  if (options.on.number() != 0) {
+    const local_spawn spawning(*pool.locals, options.on.number());
+    if (&spawning.home() != &parent_worker) {
+      pool.locals->note_split_family();
+      rare_data& rare = rare_data_of(request.parent);
+      if (rare.dedicated_children.size() == rare.dedicated_children.capacity()) {
+        rare.dedicated_children.reserve(2 * rare.dedicated_children.size() + 1);
+      }
+      made = spawn_on_other_worker(pool, spawning.home(), request,
+                                   is_stopping_children(request.parent));
+      rare.dedicated_children.push_back(made);
+      ++rare.children;
+      return made;
+    }
+  } else if (requested == dispatcher::shared &&
+             spawn_migrated(pool, pool.next_worker(), request, made)) {
+    pool.locals->note_split_family();
+    return made;
+  }
+  return spawn_settled(parent_worker, request, /*may_share_workers=*/false);
+}
+
 // Many actors that one handler spawns often exchange messages with their neighbours, whose cells
 // also share cache lines. So after some for each worker, they start in blocks, the first one on the
 // handler's worker. Each border between two blocks slows down `bench_chatty_groups`, and larger
@@ -259,10 +301,13 @@ actor_handle spawn_child(cell* parent, behavior_base&& first, std::string_view n
   if (name.empty() && options.mailbox.capacity == mailbox::as_configured &&
       options.dispatcher == dispatcher::as_configured && first.operations() != nullptr &&
       interceptor_of(first) == nullptr && worker.may_spawn_plain() &&
-      !is_stopping_children(parent)) {
+      !is_stopping_children(parent) && options.on.number() == 0) {
     return worker.spawn_plain(parent, first);
   }
   const spawn_options settled = settled_options(worker.system, first, name, options);
+  if (involves_local_worker(worker, options)) {
+    return spawn_with_local_worker(worker, {parent, first, name, settled}, options.dispatcher);
+  }
   return spawn_settled(worker, {parent, first, name, settled});
 }
 
@@ -273,6 +318,9 @@ actor_handle worker::spawn_routee(cell* parent, behavior_base&& first, const spa
   spawn_options settled = settled_options(system, first, {}, options);
   if (is_counted) {
     settled.mailbox = counting(settled.mailbox);
+  }
+  if (involves_local_worker(*this, options)) {
+    return spawn_with_local_worker(*this, {parent, first, {}, settled}, options.dispatcher);
   }
   actor_handle made;
   if (&home != this && !wants_dedicated_thread(settled) &&
@@ -289,6 +337,10 @@ actor_handle spawn_top(system_services* system, behavior_base&& first, std::stri
   }
   const spawn_options settled = settled_options(*system, first, name, options);
   const spawn_request request{nullptr, first, name, settled};
+  if (options.on.number() != 0) {
+    const local_spawn spawning(*pool_of(*system).locals, options.on.number());
+    return spawn_on(*system, spawning.home(), request);
+  }
   if (wants_dedicated_thread(settled)) {
     actor_handle made;
     if (pool_of(*system).on_dedicated_thread([&](worker& dedicated_worker) {
