@@ -12,6 +12,7 @@
 #include "casty/meta/copyable.hpp"
 #include "casty/runtime/ask.hpp"
 #include "casty/runtime/context.hpp"
+#include "casty/runtime/detail/fan_out_entry.hpp"
 #include "casty/runtime/events.hpp"
 #include "casty/runtime/log.hpp"
 #include "casty/runtime/options.hpp"
@@ -147,6 +148,34 @@ class actor_system {
   template <class RequestNotInProtocol, template <class> class Ref, class Protocol, class... Fields,
             detail::if_foreign<RequestNotInProtocol, Protocol> = 0>
   detail::refused<future, RequestNotInProtocol> ask(const Ref<Protocol>& ref, Fields&&...) = delete;
+
+  /// Asks each of `refs` with a copy of `fields`, and with one deadline. The future has a
+  /// `std::vector` with one `result` for each target, in their order. At the deadline, the targets
+  /// that have not replied get `errc::timeout`. Needs `casty/runtime/ask_many.hpp`.
+  ///
+  /// @param refs  A range or a braced list of actor refs or entity refs.
+  /// @throws      Exceptions from copying a field. Earlier requests have then been sent.
+  template <class Message, class Refs = detail::narrowed_refs<Message>, class... Fields>
+  auto ask_all(Refs&& refs, Fields&&... fields) {
+    return detail::ask_many<future, Message, detail::gather::all>::send(
+        services_, std::forward<Refs>(refs), std::forward<Fields>(fields)...);
+  }
+  template <class Message, class Ref, class... Fields>
+  auto ask_all(std::initializer_list<Ref>&& refs, Fields&&... fields) {
+    return ask_all<Message>(refs, std::forward<Fields>(fields)...);
+  }
+  /// Like `ask_all`, but the future has the first reply, and later replies are discarded. It fails
+  /// at the deadline, or when all targets have failed: with their common code, or with no_reply if
+  /// the codes differ. Without targets, it fails with dead_target.
+  template <class Message, class Refs = detail::narrowed_refs<Message>, class... Fields>
+  auto ask_any(Refs&& refs, Fields&&... fields) {
+    return detail::ask_many<future, Message, detail::gather::any>::send(
+        services_, std::forward<Refs>(refs), std::forward<Fields>(fields)...);
+  }
+  template <class Message, class Ref, class... Fields>
+  auto ask_any(std::initializer_list<Ref>&& refs, Fields&&... fields) {
+    return ask_any<Message>(refs, std::forward<Fields>(fields)...);
+  }
 
   /// Sends `message` to `to` after `delay`. Replaces an earlier `schedule` or `tick` with the same
   /// key; messages already sent still arrive.

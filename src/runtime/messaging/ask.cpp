@@ -12,6 +12,7 @@
 #include "runtime/messaging/dead_letters.hpp"
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
+#include "runtime/messaging/fan_out.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/messaging/reply_gate.hpp"
 #include "runtime/messaging/traced_messages.hpp"
@@ -72,6 +73,9 @@ void schedule_resume(worker& worker, cell* actor, std::coroutine_handle<> handle
   block->waiting = waiting.address();
   block->head.actor->rare->awaited = block;
   send_awaited(block);
+  if (is_fan_out(block)) {
+    refuse_parts_to_asker(block);
+  }
   return true;
 }
 
@@ -100,6 +104,9 @@ void abandon_ask(ask_state* block) noexcept {
   }
   cancel_timeout(block);
   block->phase = ask_phase::abandoned;
+  if (is_fan_out(block)) {
+    abandon_fan_out(block, false);
+  }
 }
 
 // Returns the block, so that its caller needs no register across the call.
@@ -257,7 +264,11 @@ void pipe_reply(ask_state* block, pipe* mapper) noexcept {
 void deliver_reply(worker& worker, ask_state* block) noexcept {
   cell* actor = block->head.actor;
   const ask_phase phase = block->phase;
-  if (phase == ask_phase::expired || phase == ask_phase::abandoned) [[unlikely]] {
+  if (phase >= ask_phase::expired) [[unlikely]] {
+    if (phase == ask_phase::gathered) {
+      deliver_part(block);
+      return;
+    }
     reply_to_dead_letters(block);
     destroy_reply(block);
     if (phase == ask_phase::expired) {
@@ -294,6 +305,10 @@ void expire_ask(worker& worker, ask_state* block) noexcept {
 void end_by_timeout(worker& worker, ask_state* block) noexcept {
   if (!block->has_timeout) {
     return;  // the reply has arrived meanwhile
+  }
+  if (is_fan_out(block)) {
+    expire_fan_out(block, errc::timeout);
+    return;
   }
   cancel_timeout(block);  // the actor may have set a new timeout
   cell* actor = block->head.actor;
@@ -387,7 +402,7 @@ void drop_reference(ask_state* block) noexcept {
 }
 
 void reply_to_dead_letters(ask_state* block) noexcept {
-  if (has_reply(block)) {
+  if (has_reply(block) && block->phase != ask_phase::outrun) {
     refuse_reply(block->home, *block->head.operations);
   }
 }

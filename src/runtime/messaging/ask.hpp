@@ -25,7 +25,7 @@ inline constexpr std::int64_t timeout_units[] = {1'000, 1'000'000, 1'000'000'000
 inline constexpr std::int64_t packed_timeout_max = (1 << 14) - 1;
 [[nodiscard]] constexpr std::uint16_t pack_timeout(duration timeout) noexcept {
   unsigned unit = 0;
-  while (unit < 3 && timeout.count() / timeout_units[unit] > packed_timeout_max) {
+  while (unit < 3 && timeout.count() >= timeout_units[unit] * (packed_timeout_max + 1)) {
     ++unit;
   }
   const std::int64_t number =
@@ -126,9 +126,12 @@ void wake_for_future(worker& worker, future_wait* wait) noexcept;
 // Ends the piped asks and futures of an incarnation. Replies that are in the mailbox already
 // produce no message any more.
 void abandon_piped(cell* actor) noexcept;
+// Ends one of them, whose mapper is not running. Its ask counts as discarded.
+void discard_pipe(cell* actor, pipe* mapper) noexcept;
 // Destroys a reply that was in a mailbox.
 void drop_piped_reply(ask_state* block) noexcept;
-// Produces the message of a piped ask, in the turn of its actor. Null if the ask was abandoned.
+// Produces the message of a piped ask, in the turn of its actor. Null if the ask was abandoned,
+// or if its mapper returns nothing.
 [[nodiscard]] envelope* unwrap_piped_reply(cell* actor, envelope* message);
 // Makes `mapper` end with the current incarnation of `actor`.
 void link_pipe(cell* actor, pipe* mapper, envelope* holder);
@@ -149,6 +152,11 @@ bool complete_future(ask_state* block) noexcept;
 [[nodiscard]] bool is_future_abandoned(const ask_state* block) noexcept;
 // The deadline of a future while its owner waits. 0 after its timeout, and otherwise INT64_MAX.
 [[nodiscard]] std::int64_t awaited_until(const ask_state* block) noexcept;
+// Like `on_reply`, but without a timer. False if the future has ended; `then` is not called.
+[[nodiscard]] bool set_callback(ask_state* block, void* argument,
+                                void (*then)(ask_state*, errc) noexcept) noexcept;
+// True if that callback will never run. Otherwise the future is complete.
+[[nodiscard]] bool withdraw_callback(ask_state* block, bool has_expired) noexcept;
 void release_future(ask_state* block) noexcept;
 void destroy_reply(ask_state* block) noexcept;
 // A late reply, reported by a thread that runs no actors.

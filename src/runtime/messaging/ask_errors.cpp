@@ -17,6 +17,7 @@
 #include "core/fork_locks.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
+#include "runtime/messaging/fan_out.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/services/printable_text.hpp"
 #include "runtime/services/system_services.hpp"
@@ -177,6 +178,17 @@ void describe_reason(const ask_state* block, ask_failure& failure) noexcept try 
   }
 } catch (const std::bad_alloc&) {
   return;  // the text lacks the reason
+}
+
+void describe_fan_out(const ask_state* whole, ask_failure& failure) noexcept try {
+  failure.receiver = nullptr;
+  failure.generation = 0;
+  if (failure.code != errc{}) {
+    failure.generation =
+        last_failed_requests.add(targets_text_of(whole) + '\n' + fan_out_reason_of(whole));
+  }
+} catch (const std::bad_alloc&) {
+  return;  // the text names only the request
 }
 
 // A described request has no receiver. Its `generation` is the position of the description in the
@@ -368,6 +380,10 @@ ask_failure failure_of(const ask_state* block, errc code) noexcept {
       .generation = of_thread ? block->head.generation : block->asked_generation,
       .receiver = of_thread ? block->head.actor : block->receiver,
       .operations = static_cast<const reply_operations*>(block->head.operations)};
+  if (failure.operations->is_fan_out) {  // the metrics count its parts
+    describe_fan_out(block, failure);
+    return failure;
+  }
   if (code != errc{} && !failure.operations->request.empty()) {
     use_system_of(*block->home, [code](system_services& system) {
       auto& counts = system.measures.ask_failures;
@@ -397,6 +413,9 @@ std::string text_of_awaited(const ask_state* block) {
     return "the end of a sleep";
   }
   const ask_failure awaited = failure_of(block, errc{});
+  if (is_fan_out(block)) {
+    return text_of(awaited) + targets_text_of(block);
+  }
   return awaited.operations->request.empty()
              ? "a reply of type " + std::string(awaited.operations->name)
              : text_of(awaited);

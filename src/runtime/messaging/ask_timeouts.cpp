@@ -5,6 +5,7 @@
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_times.hpp"
 #include "runtime/messaging/delivery.hpp"
+#include "runtime/messaging/fan_out.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
@@ -17,6 +18,34 @@ void end_timer_but_keep_deadline(worker& home, ask_state* block) noexcept {
     store(block->timer.due, (home.system.now() + duration::nanoseconds(~due)).count());
   }
   note_end_of_ask(home, block);
+}
+
+[[gnu::always_inline]] inline void set_own_timeout(ask_state* block, duration timeout) noexcept {
+  __atomic_store_n(&block->head.tag, pack_timeout(timeout), __ATOMIC_RELAXED);
+  if (block->of_thread) {
+    if (const system_services* system = system_of(*block->home)) {
+      store(block->timer.due, (system->now() + timeout).count());
+    }
+    return;
+  }
+  if (!block->has_timeout) {
+    return;
+  }
+  if (block->home == current_inbox) [[likely]] {
+    timer_wheel::cancel(block->timer);
+    store(block->timer.due, timer_wheel::due_after(timeout));
+    worker::current()->ask_timeouts.set_span(block->timer);
+  } else {
+    send_to(*block->home, make_system_message<changed_timeout>(
+                              system_message::change_timeout, actor_handle{}, block,
+                              std::max(timeout, duration::nanoseconds(1))));
+  }
+}
+
+// Not inlined: the common case needs fewer registers.
+[[gnu::noinline]] void set_timeout_of_fan_out(ask_state* whole, duration timeout) noexcept {
+  show_timeout_to_parts(whole, timeout);
+  set_own_timeout(whole, timeout);
 }
 
 }  // namespace
@@ -59,27 +88,16 @@ void orphan_ask(ask_state* block) noexcept {
             make_system_message<changed_timeout>(system_message::change_timeout, actor_handle{},
                                                  block, duration(), true));
   }
+  if (is_fan_out(block)) {
+    abandon_fan_out(block, true);
+  }
 }
 
 void set_timeout(ask_state* block, duration timeout) noexcept {
-  __atomic_store_n(&block->head.tag, pack_timeout(timeout), __ATOMIC_RELAXED);
-  if (block->of_thread) {
-    if (const system_services* system = system_of(*block->home)) {
-      store(block->timer.due, (system->now() + timeout).count());
-    }
-    return;
-  }
-  if (!block->has_timeout) {
-    return;
-  }
-  if (block->home == current_inbox) [[likely]] {
-    timer_wheel::cancel(block->timer);
-    store(block->timer.due, timer_wheel::due_after(timeout));
-    worker::current()->ask_timeouts.set_span(block->timer);
+  if (is_fan_out(block)) [[unlikely]] {
+    set_timeout_of_fan_out(block, timeout);
   } else {
-    send_to(*block->home, make_system_message<changed_timeout>(
-                              system_message::change_timeout, actor_handle{}, block,
-                              std::max(timeout, duration::nanoseconds(1))));
+    set_own_timeout(block, timeout);
   }
 }
 

@@ -2,7 +2,7 @@
 //
 //   open --then--> called       open --get--> blocked
 //   blocked --end of a limited wait--> open
-//   called --its guest is destroyed--> open
+//   called --its guest is destroyed, or its fan-out ends--> open
 //   open, called, blocked --reply--> done
 //   called, blocked --deadline--> expired
 //   any but expired --release--> left
@@ -12,10 +12,12 @@
 #include <utility>
 
 #include "casty/runtime/ask.hpp"
+#include "runtime/memory/brief_wait.hpp"
 #include "runtime/messaging/abandonment.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_times.hpp"
 #include "runtime/messaging/delivery.hpp"
+#include "runtime/messaging/fan_out.hpp"
 #include "runtime/messaging/foreign_waits.hpp"
 #include "runtime/messaging/open_requests.hpp"
 #include "runtime/messaging/traced_messages.hpp"
@@ -53,7 +55,14 @@ void end_listener(ask_state* block, bool is_abandoned) noexcept {
   }
 }
 
-[[nodiscard]] bool expire(ask_state* block, std::uint32_t from) noexcept {
+// A fan-out never expires: it completes with the replies that it has.
+[[nodiscard]] bool expire(ask_state* block, std::uint32_t from, errc failure) noexcept {
+  if (is_fan_out(block)) {
+    expire_fan_out(block, failure);
+    // The thread of the last reply may be completing it just now.
+    wait_briefly([block] { return state_of(block) != blocked; });
+    return false;
+  }
   const bool has_expired = move(block, from, expired);
   if (has_expired) {
     end_listener(block, true);
@@ -184,7 +193,7 @@ void listen_for_abandonment(ask_state* block,
 }
 
 void abandon_piped_future(ask_state* block) noexcept {
-  if (block != nullptr && has_listener(block) && expire(block, called)) {
+  if (block != nullptr && has_listener(block) && expire(block, called, errc::no_reply)) {
     call_then(block, errc::no_reply);
   }
 }
@@ -251,6 +260,8 @@ void release_future(ask_state* block) noexcept {
   } else if (state == expired) {
     __atomic_store_n(&block->word, expired, __ATOMIC_RELEASE);  // its request may be skipped
     note_end_of_future(block);
+  } else if (is_fan_out(block)) {
+    abandon_fan_out(block, false);
   } else {
     end_listener(block, true);
   }
@@ -273,10 +284,11 @@ errc wait_for_reply(ask_state* block) {
   }
   const waiting_platform platform = platform_of(block);
   if (platform.threads == nullptr) {
-    return expire(block, blocked) ? errc::system_terminated : future_error(block);
+    return expire(block, blocked, errc::system_terminated) ? errc::system_terminated
+                                                           : future_error(block);
   }
   const duration until = duration::nanoseconds(block->timer.due);
-  if (!wait_until_replied(block, platform, until) && expire(block, blocked)) {
+  if (!wait_until_replied(block, platform, until) && expire(block, blocked, errc::timeout)) {
     return errc::timeout;
   }
   return future_error(block);
@@ -312,6 +324,17 @@ void on_reply(ask_state* block, void* argument, void (*then)(ask_state*, errc) n
   }
 }
 
+bool set_callback(ask_state* block, void* argument,
+                  void (*then)(ask_state*, errc) noexcept) noexcept {
+  block->waiting = argument;
+  block->then = then;
+  return move(block, open, called);
+}
+
+bool withdraw_callback(ask_state* block, bool has_expired) noexcept {
+  return move(block, called, has_expired ? expired : open);
+}
+
 // The request has reached no worker: its system has terminated.
 future_timeout::~future_timeout() {
   if (block != nullptr) {
@@ -320,7 +343,7 @@ future_timeout::~future_timeout() {
 }
 
 void abandon_future_timeout(ask_state* block) noexcept {
-  if (expire(block, called)) {
+  if (expire(block, called, errc::system_terminated)) {
     call_then(block, errc::system_terminated);
   }
   release_holder(block);
@@ -333,7 +356,7 @@ void set_future_timeout(worker& worker, ask_state* block) noexcept {
     worker.ask_timeouts.set(block->timer);
     return;
   }
-  if (seen == called && expire(block, called)) {
+  if (seen == called && expire(block, called, errc::timeout)) {
     call_then(block, errc::timeout);
   }
   release_holder(block);

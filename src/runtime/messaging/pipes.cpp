@@ -16,6 +16,22 @@ void destroy_pipe(pipe* mapper) noexcept {
   mapper->destroy(mapper);
 }
 
+// A result that is in the mailbox stays there, but produces no message.
+void end_pipe(pipe* mapper, void (*end_open_ask)(ask_state*) noexcept) noexcept {
+  if (mapper->holder->kind == envelope_kind::system) {
+    auto& end = payload_of<piped_end>(mapper->holder);
+    end.mapper = nullptr;
+    abandon_piped_future(end.block);
+  } else {
+    ask_state* block = ask_of(mapper->holder);
+    block->waiting = nullptr;
+    if (block->phase == ask_phase::piped) {
+      end_open_ask(block);
+    }
+  }
+  destroy_pipe(mapper);
+}
+
 }  // namespace
 
 void link_pipe(cell* actor, pipe* mapper, envelope* holder) {
@@ -37,19 +53,15 @@ void abandon_piped(cell* actor) noexcept {
     actor->rare->traces->piped.clear();
   }
   while (pipe* mapper = actor->rare->piped) {
-    if (mapper->holder->kind == envelope_kind::system) {
-      auto& end = payload_of<piped_end>(mapper->holder);
-      end.mapper = nullptr;
-      abandon_piped_future(end.block);
-    } else {
-      ask_state* block = ask_of(mapper->holder);
-      block->waiting = nullptr;
-      if (block->phase == ask_phase::piped) {
-        orphan_ask(block);
-      }
-    }
-    destroy_pipe(mapper);
+    end_pipe(mapper, &orphan_ask);
   }
+}
+
+void discard_pipe(cell* actor, pipe* mapper) noexcept {
+  if (actor->rare->traces != nullptr) {
+    attach_trace_of_pipe(actor, mapper, nullptr);
+  }
+  end_pipe(mapper, &release_asker);
 }
 
 void drop_piped_reply(ask_state* block) noexcept {

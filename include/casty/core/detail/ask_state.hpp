@@ -24,7 +24,8 @@ struct timer_node {
 };
 
 // The state of an ask on the asker's side. Only the thread that runs the asker changes it. Asks
-// from threads that do not run actors use `word` instead.
+// from threads that do not run actors use `word` instead. `deliver_reply` takes its slow path for
+// all phases from `expired` on.
 enum class ask_phase : std::uint8_t {
   open,       // nothing waits for the reply yet
   awaited,    // a coroutine of the asker is suspended until the reply arrives
@@ -32,12 +33,15 @@ enum class ask_phase : std::uint8_t {
   ready,      // the reply, or the failure, has arrived
   expired,    // the asker has been notified of the timeout; the reply may still arrive
   abandoned,  // the asker has discarded the ask
+  gathered,   // a part of an `ask_all` or `ask_any`, which waits for it
+  outrun,     // a part of an `ask_any` that has another reply; its reply is not a dead letter
 };
 
 // Turns the reply to an ask into a message to the asker. A pipe is destroyed at the latest with the
 // incarnation of the asker that created it.
 struct pipe {
   // Makes the message from the reply in `block`, or from `failure`, and seals it in an envelope.
+  // Null if the mapper returns nothing.
   envelope* (*make)(pipe* self, const actor_handle& to, ask_state* block,
                     const ask_failure& failure);
   void (*destroy)(pipe* self) noexcept;
@@ -77,6 +81,7 @@ struct ask_state {
 struct reply_operations : message_operations {
   std::string_view request;  // for error texts; empty if the reply does not belong to an ask
   bool has_entity_id = false;  // at the end of the block: see `name_entity`
+  bool is_fan_out = false;     // these are `fan_out_operations`
 };
 
 // The name of a request in error texts.

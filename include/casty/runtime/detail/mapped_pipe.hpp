@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 
@@ -31,6 +32,18 @@ struct mapper_must_give_a_message_of : detail::diagnostic {
 
 namespace detail {
 
+template <class Reply>
+std::type_identity<Reply> reply_in_ask(const pending<Reply>&);
+template <class Reply>
+std::type_identity<Reply> reply_in_ask(const future<Reply>&);
+template <class Ask>
+using reply_of_ask = typename decltype(detail::reply_in_ask(std::declval<Ask>()))::type;
+
+// Pipes an ask or a future, in place of an earlier one with this key. Takes ownership of `mapper`,
+// even if it throws.
+void pipe_with_key(cell* actor, std::string_view key, ask_handle& asked, pipe* mapper);
+bool cancel_pipe(cell* actor, std::string_view key) noexcept;
+
 template <class Protocol, class Reply, class Mapper>
 struct mapped_pipe : pipe {
   explicit mapped_pipe(Mapper map) : pipe{&make_message, &destroy_pipe}, mapper(std::move(map)) {}
@@ -38,11 +51,17 @@ struct mapped_pipe : pipe {
   static envelope* make_message(pipe* self, const actor_handle& to, ask_state* block,
                                 const ask_failure& failure) {
     using message = std::remove_cvref_t<std::invoke_result_t<Mapper&, result<Reply>>>;
-    constexpr auto tag = static_cast<std::uint16_t>(meta::index_of<messages_of<Protocol>, message>);
     auto& mapper = static_cast<mapped_pipe*>(self)->mapper;
-    return detail::seal_with<message>(to, tag, [&](void* storage) {
-      ::new (storage) message(mapper(detail::take_reply_value<Reply>(block, failure)));
-    });
+    if constexpr (std::is_void_v<message>) {
+      mapper(detail::take_reply_value<Reply>(block, failure));
+      return nullptr;
+    } else {
+      constexpr auto tag =
+          static_cast<std::uint16_t>(meta::index_of<messages_of<Protocol>, message>);
+      return detail::seal_with<message>(to, tag, [&](void* storage) {
+        ::new (storage) message(mapper(detail::take_reply_value<Reply>(block, failure)));
+      });
+    }
   }
   static void destroy_pipe(pipe* self) noexcept {
     auto* mapped = static_cast<mapped_pipe*>(self);
@@ -61,12 +80,14 @@ struct mapped_pipe : pipe {
 
 template <class Protocol, class Reply, class Mapper>
 [[nodiscard]] pipe* make_pipe(Mapper mapper) {
-  if constexpr (!std::is_invocable_v<Mapper&, result<Reply>>) {
+  if constexpr (std::is_same_v<Reply, no_reply_type>) {
+    return nullptr;  // the ask has already given an error
+  } else if constexpr (!std::is_invocable_v<Mapper&, result<Reply>>) {
     mapper_must_take_a_result_of<Reply>::see();
     return nullptr;
   } else {
     using made = std::remove_cvref_t<std::invoke_result_t<Mapper&, result<Reply>>>;
-    if constexpr (accepts<Protocol, made>) {
+    if constexpr (std::is_void_v<made> || accepts<Protocol, made>) {
       return mapped_pipe<Protocol, Reply, Mapper>::create(std::move(mapper));
     } else {
       mapper_must_give_a_message_of<Protocol, made>::see();
