@@ -65,7 +65,7 @@ constexpr auto by_reference = [](Put&) { return outcome::same; };
 constexpr auto turned_around = [](Put, Context&) { return outcome::same; };
 constexpr auto of_other = [](casty::actor_context<Put>&, Put) { return outcome::same; };
 constexpr auto any_message = [](const auto&) { return outcome::same; };
-static_assert(!takes<no_state, decltype(nothing)> && !takes<no_state, decltype(number)>);
+static_assert(takes<no_state, decltype(nothing)> && !takes<no_state, decltype(number)>);
 static_assert(!takes<no_state, decltype(by_reference)>);
 static_assert(!takes<no_state, decltype(turned_around)> && !takes<no_state, decltype(of_other)>);
 static_assert(!takes<no_state, decltype(next_state)> && !takes<no_state, decltype(with_all)>);

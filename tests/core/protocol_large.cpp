@@ -46,6 +46,17 @@ struct Family<std::integer_sequence<int, Numbers...>> {
                 casty::detail::complaint<casty::handlers_do_not_fit, casty::joined<All, int>,
                                          casty::no_handler_for<int>>>);
 
+  static_assert(
+      casty::detail::all_fit<All, int,
+                             typename casty::detail::flat_handlers<
+                                 int, decltype(behaviors::handlers(
+                                          Recorder<Numbers>{}..., behaviors::handlers()))>::types>);
+
+  static behavior<All> grouped(int& sum) {
+    return behaviors::receive<All>(behaviors::handlers(
+        behaviors::each<casty::without<All, Note<1>>, Note<2>>([&sum](auto) { ++sum; }),
+        behaviors::stash<Note<1>>));
+  }
   static behavior<All> pool(int& sum) {
     return behaviors::pool(
         2, behaviors::with_state<All>(0, Recorder<Numbers>{&sum}...),
@@ -65,6 +76,18 @@ TEST_CASE("core/protocol: 300 messages can be joined, narrowed, routed and handl
   system.drain();
 
   CHECK(sum == count + 1);
+}
+
+TEST_CASE("core/protocol: one each in a group handles all but one of 300 messages") {
+  int handled = 0;
+  casty::testkit::test_system system;
+  const auto actor = system.spawn(Notes::grouped(handled));
+
+  actor.tell(Note<1>{});
+  actor.tell(Note<count - 1>{});
+  system.drain();
+
+  CHECK(handled == 1);
 }
 
 }  // namespace

@@ -41,66 +41,78 @@ template <class Protocol, class Factory>
 inline constexpr bool is_clonable<setup_closure<Protocol, Factory>> =
     std::is_copy_constructible_v<Factory> && has_copyable_fields<Factory>;
 
-// Adapts a member function of the state to a handler.
-template <class State, class Member, class Arguments = typename signature<Member>::arguments>
-struct member_handler;
-template <class State, class Member, class Message>
-struct member_handler<State, Member, meta::type_list<Message>> {
-  typename signature<Member>::result operator()(State& state, Message message) const {
-    return (state.*member)(static_cast<Message&&>(message));
-  }
-  Member member;
-};
-template <class State, class Member, class Context, class Message>
-struct member_handler<State, Member, meta::type_list<Context, Message>> {
-  typename signature<Member>::result operator()(Context context, State& state,
-                                                Message message) const {
-    return (state.*member)(static_cast<Context&&>(context), static_cast<Message&&>(message));
-  }
-  Member member;
-};
-
-template <class State, class Handler>
-[[nodiscard]] auto as_handler(Handler& handler) {
-  if constexpr (std::is_member_function_pointer_v<Handler>) {
-    return member_handler<State, Handler>{handler};
-  } else {
-    return Handler(std::move(handler));
-  }
-}
-
 }  // namespace detail
 
 namespace behaviors {
 
+/// A group of handlers, which several behaviors can share. `receive`, `with_state`, `on_command`,
+/// `on_event`, `on_positioned_event` and other groups take it as if its handlers stood in its
+/// place. A group has no protocol or state of its own, so it is checked where it is used.
+///
+/// @cost  A behavior stores and calls these handlers exactly like its other ones.
+template <class... Handlers>
+[[nodiscard]] constexpr auto handlers(Handlers... parts) {
+  return detail::flat_handlers<no_state, Handlers...>::take(parts...);
+}
+
 /// Lists messages that a behavior drops on purpose; pass it to `receive` or `with_state` like a
 /// handler. Dropping a request fails its ask with `errc::no_reply`.
-template <class... Messages>
-  requires detail::all_messages<Messages...>
-inline constexpr detail::ignore_t<Messages...> ignore{};
-
-/// A handler for all messages without a handler of their own. It must be the last argument.
 ///
-///     ([ctx&]) -> outcome | behavior | task<behavior>
+/// @tparam Parts  Messages, or protocols, which stand for their messages and may overlap.
+template <class... Parts>
+  requires detail::all_messages<Parts...>
+inline constexpr detail::ignore_t<Parts...> ignore{};
+
+/// Like `ignore`, but keeps the messages for a later behavior, as `ctx.stash` does. They return
+/// with `ctx.unstash_all()`. Only for `receive` and `with_state`.
+template <class... Parts>
+  requires detail::all_messages<Parts...>
+inline constexpr detail::stash_t<Parts...> stash{};
+
+/// One handler for all messages of `Parts`, which are listed as for `ignore`.
+///
+/// @param function  A generic lambda, or an object with several call operators. It has the
+///                  parameters and results of any handler, and they may differ between messages.
+template <class... Parts, class Function>
+  requires detail::all_messages<Parts...>
+[[nodiscard]] constexpr detail::each_t<Function, Parts...> each(Function function) {
+  return {static_cast<Function&&>(function)};
+}
+
+/// A handler for all messages without a handler of their own. It may return nothing only if none of
+/// them is a request.
+///
+///     ([ctx&]) -> outcome | behavior | task<behavior> | void | task<void>
 template <class Handler>
 [[nodiscard]] constexpr detail::otherwise_t<std::decay_t<Handler>> otherwise(Handler&& handler) {
   return {std::forward<Handler>(handler)};
+}
+/// The same, but only among the listed messages and protocols. Any other message without a handler
+/// is still a compile error.
+template <class Part, class... More, class Handler>
+  requires(detail::all_messages<Part, More...> && !std::is_convertible_v<Handler, Part>)
+[[nodiscard]] constexpr detail::otherwise_t<Handler, Part, More...> otherwise(Handler handler) {
+  return {static_cast<Handler&&>(handler)};
 }
 
 /// A behavior that handles each message of `Protocol` with exactly one of `handlers`:
 ///
 ///     ([ctx&,] Message | const Message& | Message&&) -> outcome | behavior | task<behavior>
 ///
+/// A handler that keeps the behavior may instead return the reply to its request, or nothing if the
+/// message is not a request. Both also work in a `task`.
+///
 /// Handlers are lambdas or pointers to functions, selected by the exact type of the message. If
 /// handlers and protocol do not match, one compile error names all the messages concerned.
 template <class Protocol, class... Handlers>
 [[nodiscard]] behavior<Protocol> receive(Handlers... handlers) {
-  if constexpr (detail::fits<Protocol, no_state, Handlers...>) {
+  using flat = detail::flat_handlers<no_state, Handlers...>;
+  if constexpr (detail::all_fit<Protocol, no_state, typename flat::types>) {
     no_state none;
-    return detail::make_behavior<Protocol>(none, handlers...);
+    return detail::make_behavior<Protocol>(none, flat::take(handlers...));
   } else {
-    using complaint = detail::complaint_of<Protocol, no_state, Handlers...>;
-    decltype(explain(complaint{}))::see();
+    using complaint = detail::complaint_among<Protocol, no_state, typename flat::types>;
+    decltype(explain(typename complaint::type{}))::see();
     return outcome::stopped;
   }
 }
@@ -109,6 +121,8 @@ template <class Protocol, class... Handlers>
 /// returns a new one:
 ///
 ///     ([ctx&,] [State& | const State&,] Message…) -> outcome | behavior | task<behavior> | State
+///
+/// A result of type `State` is the next state, even if the reply has that type, too.
 ///
 /// Write the type of the state: a first parameter of type `auto&` is the context.
 ///
@@ -121,14 +135,12 @@ template <class Protocol, class... Handlers>
 ///                declare a move constructor, or else it seems copyable.
 template <class Protocol, class State, class... Handlers>
 [[nodiscard]] behavior<Protocol> with_state(State state, Handlers... handlers) {
-  if constexpr (meta::any_of<std::is_member_function_pointer_v<Handlers>...>) {
-    return behaviors::with_state<Protocol>(std::move(state),
-                                           detail::as_handler<State>(handlers)...);
-  } else if constexpr (detail::fits<Protocol, State, Handlers...>) {
-    return detail::make_behavior<Protocol>(state, handlers...);
+  using flat = detail::flat_handlers<State, Handlers...>;
+  if constexpr (detail::all_fit<Protocol, State, typename flat::types>) {
+    return detail::make_behavior<Protocol>(state, flat::take(handlers...));
   } else {
-    using complaint = detail::complaint_of<Protocol, State, Handlers...>;
-    decltype(explain(complaint{}))::see();
+    using complaint = detail::complaint_among<Protocol, State, typename flat::types>;
+    decltype(explain(typename complaint::type{}))::see();
     return outcome::stopped;
   }
 }

@@ -38,7 +38,7 @@ struct handlers_do_not_fit<Protocol, more_than_one_handler_for<Message>, More...
     : detail::diagnostic {
   static_assert(detail::is_free_of<handlers_do_not_fit>,
                 "casty::behaviors: a message has more than one handler; keep only one, and note "
-                "that behaviors::ignore counts as a handler");
+                "that groups, ignore, stash and each count, too");
 };
 
 template <class Protocol, class Message, class... More>
@@ -58,12 +58,12 @@ struct handlers_do_not_fit<Protocol, more_than_one_otherwise> : detail::diagnost
 
 // diagnostic
 /// Diagnostic for a handler that takes its message as `auto`. Name the type of the message, or use
-/// `behaviors::otherwise` for all remaining messages.
+/// `behaviors::each` for several messages.
 template <class Protocol>
 struct handler_must_name_its_message_not_auto : detail::diagnostic {
   static_assert(detail::is_free_of<handler_must_name_its_message_not_auto>,
                 "casty::behaviors: a handler takes its message as auto; name the type of the "
-                "message, or use behaviors::otherwise for all remaining messages");
+                "message, or list its messages in behaviors::each");
 };
 
 // diagnostic
@@ -77,13 +77,13 @@ struct handler_needs_one_signature : detail::diagnostic {
 };
 
 // diagnostic
-/// Diagnostic for a handler with an unsupported result type, or with none.
+/// Diagnostic for a handler with an unsupported result type.
 template <class Message, class Result>
 struct handler_must_return_same_or_a_behavior : detail::diagnostic {
   static_assert(detail::is_free_of<handler_must_return_same_or_a_behavior>,
                 "casty::behaviors: a handler has an unsupported result; return behaviors::same, "
-                "a behavior of the same protocol, a task of that behavior, or a state that can "
-                "be assigned");
+                "a behavior of the same protocol, a state that can be assigned, the type in the "
+                "message's reply_to, or nothing if it has no reply_to");
 };
 
 // diagnostic
@@ -125,7 +125,7 @@ struct command_context_is_only_for_on_command : detail::diagnostic {
 };
 
 // diagnostic
-/// Diagnostic for a `behaviors::otherwise` with an unsupported result type, or with none.
+/// Diagnostic for a `behaviors::otherwise` with an unsupported result type.
 template <class Result>
 struct otherwise_must_return_same_or_a_behavior : detail::diagnostic {
   static_assert(detail::is_free_of<otherwise_must_return_same_or_a_behavior>,
@@ -141,6 +141,54 @@ struct otherwise_takes_nothing_or_the_context_of : detail::diagnostic {
   static_assert(detail::is_free_of<otherwise_takes_nothing_or_the_context_of>,
                 "casty::behaviors::otherwise: the handler cannot be called; take nothing or only "
                 "the context, and do not make it mutable");
+};
+
+// diagnostic
+/// Diagnostic for a request whose handler, or `behaviors::otherwise`, returns nothing.
+template <class Request>
+struct handler_returns_nothing_for_request : detail::diagnostic {
+  static_assert(
+      detail::is_free_of<handler_returns_nothing_for_request>,
+      "casty::behaviors: the handler of a request returns nothing; return the reply, or return "
+      "behaviors::same after you have replied to the request, kept it or forwarded it");
+};
+
+// diagnostic
+/// Diagnostic for a returned reply to a request whose fields cannot be listed.
+template <class Request>
+struct result_cannot_reach_the_reply_to_of : detail::diagnostic {
+  static_assert(detail::is_free_of<result_cannot_reach_the_reply_to_of>,
+                "casty::behaviors: a base class, an array or more than 12 fields hide where the "
+                "returned reply goes; give the request's reply_to field the name reply_to");
+};
+
+// diagnostic
+/// Diagnostic for a `behaviors::each` whose function does not accept one of the listed messages.
+template <class Message>
+struct each_cannot_call_its_function_with : detail::diagnostic {
+  static_assert(detail::is_free_of<each_cannot_call_its_function_with>,
+                "casty::behaviors::each: the function does not accept a listed message; take "
+                "([context&,] [state,] message), with the message by value, const& or && and the "
+                "state const in on_command, and do not make it mutable");
+};
+
+// diagnostic
+/// Diagnostic for a `behaviors::each` whose function accepts a message after different parameters.
+template <class Message>
+struct each_has_several_overloads_for : detail::diagnostic {
+  static_assert(detail::is_free_of<each_has_several_overloads_for>,
+                "casty::behaviors::each: overloads with different leading parameters accept one "
+                "message; let all of them take the same context and state");
+};
+
+// diagnostic
+/// Diagnostic for a `behaviors::stash` among the handlers of an entity or a projection.
+template <class Protocol>
+struct stash_needs_a_later_behavior_of : detail::diagnostic {
+  static_assert(
+      detail::is_free_of<stash_needs_a_later_behavior_of>,
+      "casty::behaviors::stash: the handlers of an entity or a projection never change, so the "
+      "messages would wait forever; handle them, and keep pending work in the state");
 };
 
 }  // namespace casty

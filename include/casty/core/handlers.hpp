@@ -12,6 +12,9 @@
 #include "casty/core/task.hpp"
 #include "casty/meta/call_probe.hpp"
 
+// After task.hpp, so that its errors have a short chain of includes.
+#include "casty/core/detail/returned_reply.hpp"
+
 namespace casty {
 
 template <class Protocol>
@@ -26,13 +29,16 @@ namespace detail {
 
 struct cell;
 
-template <class... Messages>
-struct ignore_t {};
+// With `Parts`, it takes only their messages.
+template <class Handler, class... Parts>
+struct otherwise_t {
+  [[no_unique_address]] Handler handler;
+};
 
 template <class Handler>
-struct otherwise_t {
-  Handler handler;
-};
+inline constexpr bool is_limited_rest = false;
+template <class Handler, class First, class... More>
+inline constexpr bool is_limited_rest<otherwise_t<Handler, First, More...>> = true;
 
 enum class defect : std::uint8_t {
   none,
@@ -44,6 +50,9 @@ enum class defect : std::uint8_t {
   result,
   rest_arguments,
   rest_result,
+  each_arguments,
+  each_ambiguous,
+  cannot_stash,
 };
 
 // Result and arguments of a function pointer or of a call operator.
@@ -87,6 +96,8 @@ struct context_of {
 
 // The state that the handlers of one kind of behavior share, and the results that they may return.
 // Other kinds than `receive` and `with_state` specialize it for a tag type in place of the state.
+// - `passed_state` and `has_context` describe the arguments that a handler can get.
+// - With `adds_same`, a result that `implies_same` is valid, too.
 template <class State>
 struct rules;
 
@@ -105,6 +116,9 @@ inline constexpr bool is_replaceable =
 template <class State>
 struct rules {
   using state = State;
+  using passed_state = State&;
+  static constexpr bool has_context = true;
+  static constexpr bool adds_same = true;
   static constexpr bool changes_in_place = !std::is_same_v<State, no_state>;
   template <class Result, class Protocol>
   static constexpr bool allow =
@@ -116,13 +130,15 @@ struct rules {
 template <class Result, class Protocol, class State>
 inline constexpr bool is_result = rules<State>::template allow<Result, Protocol>;
 
+template <class Result, class Parameter, class Protocol, class State>
+concept is_result_for =
+    is_result<Result, Protocol, State> ||
+    (rules<State>::adds_same && implies_same<Result, std::remove_cvref_t<Parameter>>);
+
 // True for a handler that changes a copy of the state, and returns neither it nor a behavior.
-template <class Type, class Result, class State>
-inline constexpr bool copies_state = false;
-template <class Type, class Result, class State>
-  requires(rules<State>::changes_in_place)
-inline constexpr bool copies_state<Type, Result, State> =
-    is_state<Type, State> && !std::is_reference_v<Type> && std::is_same_v<Result, outcome>;
+template <class Type, class Result, class Protocol, class State>
+concept copies_state = __is_same(Type, State) && rules<State>::changes_in_place &&
+                       (__is_same(Result, outcome) || !is_result<Result, Protocol, State>);
 
 template <class Parameter, class Result, bool Context, bool State, defect Defect,
           bool CopiesState = false>
@@ -154,7 +170,7 @@ template <class Protocol, class State, class Signature, class Message>
 struct shape_from<Protocol, State, Signature, meta::type_list<Message>>
     : shape<Message, typename Signature::result, false, false,
             defect_of<Message, Signature::is_mutable, true,
-                      is_result<typename Signature::result, Protocol, State>>> {};
+                      is_result_for<typename Signature::result, Message, Protocol, State>>> {};
 
 template <class Protocol, class State, class Signature, class First, class Message>
 struct shape_from<Protocol, State, Signature, meta::type_list<First, Message>>
@@ -162,8 +178,8 @@ struct shape_from<Protocol, State, Signature, meta::type_list<First, Message>>
             is_state<First, State>,
             defect_of<Message, Signature::is_mutable,
                       is_context<First, Protocol, State> || is_state<First, State>,
-                      is_result<typename Signature::result, Protocol, State>>,
-            copies_state<First, typename Signature::result, State>> {
+                      is_result_for<typename Signature::result, Message, Protocol, State>>,
+            copies_state<First, typename Signature::result, Protocol, State>> {
   using first = First;
   using state_parameter = First;
 };
@@ -173,8 +189,8 @@ struct shape_from<Protocol, State, Signature, meta::type_list<First, Second, Mes
     : shape<Message, typename Signature::result, true, true,
             defect_of<Message, Signature::is_mutable,
                       is_context<First, Protocol, State> && is_state<Second, State>,
-                      is_result<typename Signature::result, Protocol, State>>,
-            copies_state<Second, typename Signature::result, State>> {
+                      is_result_for<typename Signature::result, Message, Protocol, State>>,
+            copies_state<Second, typename Signature::result, Protocol, State>> {
   using first = First;
   using state_parameter = Second;
 };
@@ -247,29 +263,31 @@ consteval auto shape_of() {
   }
 }
 
+// The `messages` that a handler claims, and the `form` in which it takes each of them. See
+// message_sets.hpp for the handlers of several messages.
 template <class Protocol, class State, class Handler>
 struct described {
   using shape = decltype(detail::shape_of<Protocol, State, Handler>());
+  template <class Message>
+  using form = shape;
   using messages = meta::type_list<typename shape::message>;
   static constexpr defect flaw = shape::flaw;
-  static constexpr bool rest = false;
-};
-template <class Protocol, class State, class... Messages>
-struct described<Protocol, State, ignore_t<Messages...>> {
-  using messages = meta::type_list<Messages...>;
-  static constexpr defect flaw = defect::none;
   static constexpr bool rest = false;
 };
 
 template <class Protocol, class State, class Handler>
 consteval auto shape_of_rest() {
+  using context = typename context_of<Protocol, State>::type;
   if constexpr (std::is_invocable_v<const Handler&>) {
     using result = std::invoke_result_t<const Handler&>;
-    constexpr bool fits = is_result<result, Protocol, State>;
+    constexpr bool fits = is_result_for<result, no_state, Protocol, State>;
     return shape<void, result, false, false, fits ? defect::none : defect::rest_result>{};
-  } else if constexpr (std::is_invocable_v<const Handler&, actor_context<Protocol>&>) {
-    using result = std::invoke_result_t<const Handler&, actor_context<Protocol>&>;
-    constexpr bool fits = is_result<result, Protocol, State>;
+  } else if constexpr (requires {
+                         requires rules<State>::has_context;
+                         requires std::is_invocable_v<const Handler&, context&>;
+                       }) {
+    using result = std::invoke_result_t<const Handler&, context&>;
+    constexpr bool fits = is_result_for<result, no_state, Protocol, State>;
     return shape<void, result, true, false, fits ? defect::none : defect::rest_result>{};
   } else {
     return shape<void, void, false, false, defect::rest_arguments>{};
@@ -279,6 +297,8 @@ consteval auto shape_of_rest() {
 template <class Protocol, class State, class Handler>
 struct described<Protocol, State, otherwise_t<Handler>> {
   using shape = decltype(detail::shape_of_rest<Protocol, State, Handler>());
+  template <class Message>
+  using form = shape;
   using messages = meta::type_list<>;
   static constexpr defect flaw = shape::flaw;
   static constexpr bool rest = true;
@@ -292,6 +312,7 @@ struct plan {
   int handler_of[Size == 0 ? 1 : Size];
   bool fits = true;
   unsigned rests = 0;  // the number of `behaviors::otherwise`
+  int rest = nobody;   // the position of the last one
 };
 
 template <class List, unsigned Size, class... Messages>
@@ -315,7 +336,6 @@ consteval auto make_plan() {
     entry = plan<list::size>::nobody;
   }
   int handler = 0;
-  int rest = plan<list::size>::nobody;
   // An array instead of a fold, which clang limits to 256 operands.
   const bool is_rest[] = {
       (detail::claim<list>(made, handler++,
@@ -324,13 +344,20 @@ consteval auto make_plan() {
       false};
   for (int each = 0; each < handler; ++each) {
     if (is_rest[each]) {
-      rest = each;
+      made.rest = each;
       ++made.rests;
     }
   }
+  int fallback = made.rest;
+  if constexpr (meta::any_of<is_limited_rest<Handlers>...>) {
+    using rest =
+        meta::at<meta::type_list<Handlers...>, meta::first_true<is_limited_rest<Handlers>...>()>;
+    described<Protocol, State, rest>::claim_rest(made, list{});
+    fallback = plan<list::size>::nobody;
+  }
   for (unsigned each = 0; each < list::size; ++each) {
     int& entry = made.handler_of[each];
-    entry = entry == plan<list::size>::nobody ? rest : entry;
+    entry = entry == plan<list::size>::nobody ? fallback : entry;
     made.fits = made.fits && entry >= 0;
   }
   return made;

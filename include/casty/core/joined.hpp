@@ -35,6 +35,13 @@ struct distinct_protocol
     : std::conditional_t<all_distinct<true, Messages...>, std::type_identity<protocol<Messages...>>,
                          merged_protocol<meta::type_list<Messages>...>> {};
 
+template <class List, class Removed>
+struct reduced_protocol;
+template <class... Messages, class Removed>
+struct reduced_protocol<meta::type_list<Messages...>, Removed>
+    : applied<protocol,
+              meta::concat<meta::list_if<!meta::contains<Removed, Messages>, Messages>...>> {};
+
 }  // namespace detail
 
 /// The messages of a protocol, as a tuple of `boost::hana::type_c`, for your own generic code:
@@ -57,5 +64,12 @@ using protocol_of = typename decltype(boost::hana::unpack(
 template <class... Parts>
 using joined = typename decltype(boost::hana::metafunction<detail::merged_protocol>(
     boost::hana::type_c<messages_of<Parts>>...))::type;
+
+/// A protocol with the messages of `Protocol` that none of the parts contains:
+///
+///     behaviors::stash<casty::without<Orders, Cancel>>
+template <class Protocol, class... Parts>
+using without = typename detail::reduced_protocol<
+    messages_of<Protocol>, meta::merge<messages_of<Parts>..., meta::type_list<Parts>...>>::type;
 
 }  // namespace casty

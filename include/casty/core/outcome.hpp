@@ -8,7 +8,7 @@ namespace casty {
 
 /// Determines how an actor continues after a message. All outcomes have the same type, so a lambda
 /// can return different ones without a declared result type.
-enum class outcome : std::uint8_t {
+enum class [[nodiscard]] outcome : std::uint8_t {
   same,       ///< keeps its behavior
   stopped,    ///< stops
   unhandled,  ///< keeps its behavior; the message is published as unhandled

@@ -46,7 +46,7 @@ using any_event = typename detail::any_event_of<messages_of<EventProtocol>>::typ
 
 /// The events that a command handler persists; made by `behaviors::persisted`.
 template <class Protocol, class... Events>
-class persisted_events {
+class [[nodiscard]] persisted_events {
  public:
   explicit persisted_events(std::tuple<Events...> events, detail::next_of<Protocol> next = {})
       : events_(std::move(events)), next_(std::move(next)) {}
@@ -86,7 +86,7 @@ inline constexpr bool holds_foreign_event<EventProtocol, persisted_events<Then, 
 ///
 /// @tparam Commands  The protocol of the actor. Needed only if a behavior follows.
 template <class EventProtocol, class Commands = void>
-class effect {
+class [[nodiscard]] effect {
  public:
   effect(outcome next) noexcept { next_.next = next; }
   /// Any number of events, including none.

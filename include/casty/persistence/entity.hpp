@@ -75,9 +75,10 @@ template <class State, class OnEvent, class OnCommand, class... Calls>
   using code = detail::typed_code<State, OnEvent, OnCommand>;
   using commands = typename OnCommand::protocol;
   using events = typename OnEvent::protocol;
-  using flaw = typename detail::first_of<
-      decltype(detail::check_events<State, events>(typename OnEvent::types{})),
-      decltype(code::rules::template check<Calls...>(messages_of<commands>{}))>::type;
+  using flaw = typename detail::first_of<decltype(detail::check_events<State, events>(
+                                             typename OnEvent::types{}, messages_of<events>{})),
+                                         decltype(code::rules::template check<Calls...>(
+                                             messages_of<commands>{}))>::type;
   if constexpr (!std::is_same_v<flaw, detail::no_complaint>) {
     decltype(explain(flaw{}))::see();
     return entity_behavior<commands>(nullptr);

@@ -36,7 +36,8 @@ template <class Command, class Result>
 struct command_handler_must_return_same_or_persisted_events : detail::diagnostic {
   static_assert(detail::is_free_of<command_handler_must_return_same_or_persisted_events>,
                 "casty::on_command: a command handler has an unsupported result; return "
-                "behaviors::same, persisted events of the protocol, an effect, or a task of these");
+                "behaviors::same, persisted events of the protocol, an effect, the type in the "
+                "command's reply_to, or a task of these");
 };
 
 // diagnostic
@@ -57,20 +58,14 @@ consteval auto complaint_of_results(meta::type_list<>) {
 template <template <class, class> class Diagnostic, class Protocol, class Tag, class... Handlers,
           class First, class... Rest>
 consteval auto complaint_of_results(meta::type_list<First, Rest...>) {
-  if constexpr (described<Protocol, Tag, First>::flaw == defect::result) {
-    using form = typename described<Protocol, Tag, First>::shape;
+  using form = typename described<Protocol, Tag, First>::shape;
+  if constexpr (form::flaw == defect::result && !fails_to_reply<form, Tag>) {
     return complaint<Diagnostic, typename form::message, typename form::result>{};
   } else {
     return detail::complaint_of_results<Diagnostic, Protocol, Tag, Handlers...>(
         meta::type_list<Rest...>{});
   }
 }
-
-template <class Protocol, class Tag, class Handlers>
-inline constexpr bool all_fit = false;
-template <class Protocol, class Tag, class... Handlers>
-inline constexpr bool all_fit<Protocol, Tag, meta::type_list<Handlers...>> =
-    fits<Protocol, Tag, Handlers...>;
 
 template <template <class, class> class Diagnostic, class Protocol, class Tag, class... Handlers>
 consteval auto first_complaint(meta::type_list<Handlers...> handlers) {
@@ -132,17 +127,18 @@ consteval auto flaw_among(meta::type_list<First, Rest...>) {
 /// them is a failure of the actor; no event of the command has then been persisted.
 template <class EventProtocol, class... Handlers>
 [[nodiscard]] detail::handlers_of<EventProtocol, Handlers...> on_event(Handlers... handlers) {
-  return {{{std::move(handlers)}...}};
+  return {detail::handlers_of<EventProtocol, Handlers...>::flat::take(handlers...)};
 }
 
 /// The handlers of commands, one for each message of the actor's protocol:
 ///
 ///     ([ctx&,] [const State&,] Command…) -> outcome | persisted events | effect | task of these
 ///
+/// A handler that persists nothing may also return its reply or nothing, as in `receive`.
 /// `ctx` is an `actor_context`, or a `command_context`. `behaviors::entity` has its own rules.
 template <class Protocol, class... Handlers>
 [[nodiscard]] detail::handlers_of<Protocol, Handlers...> on_command(Handlers... handlers) {
-  return {{{std::move(handlers)}...}};
+  return {detail::handlers_of<Protocol, Handlers...>::flat::take(handlers...)};
 }
 
 /// The parts of an event-sourced actor, for `behaviors::event_sourced`.

@@ -58,6 +58,9 @@ struct positioned_event_tag {};
 template <>
 struct rules<positioned_event_tag> {
   using state = event_position;
+  using passed_state = const event_position&;
+  static constexpr bool has_context = false;
+  static constexpr bool adds_same = false;
   template <class Result, class Protocol>
   static constexpr bool allow = std::is_void_v<Result> || std::is_same_v<Result, task<void>>;
 };
@@ -72,7 +75,7 @@ struct rules<positioned_event_tag> {
 template <class EventProtocol, class... Handlers>
 [[nodiscard]] detail::handlers_of<EventProtocol, Handlers...> on_positioned_event(
     Handlers... handlers) {
-  return {{{std::move(handlers)}...}};
+  return {detail::handlers_of<EventProtocol, Handlers...>::flat::take(handlers...)};
 }
 template <class EventProtocol, class... Handlers>
 [[nodiscard, deprecated("use casty::on_positioned_event")]] auto on_placed_event(
@@ -170,10 +173,16 @@ struct event_dispatch<OnEvent, meta::type_list<Events...>> {
     using events = typename OnEvent::protocol;
     using plan = served_by<events, positioned_event_tag, typename OnEvent::types>;
     using handler = typename plan::template handler<Event>;
-    using form = typename described<events, positioned_event_tag, handler>::shape;
+    using form = typename plan::template form<Event>;
     const handler& function =
         detail::handler_at<plan::template position<Event>>(handlers.handler_pack);
-    if constexpr (is_task<typename form::result>) {
+    if constexpr (std::is_void_v<typename form::parameter>) {  // `ignore` or `otherwise`
+      if constexpr (is_task<typename form::result>) {
+        started = function.handler();
+      } else if constexpr (!is_ignore<handler>) {
+        function.handler();
+      }
+    } else if constexpr (is_task<typename form::result>) {
       started = await_handler<form::takes_state>(
           &function, event_position{placed.position, placed.entity, placed.sequence},
           std::move(event));

@@ -1,5 +1,5 @@
-// expect: casty::behaviors::otherwise: the handler has an unsupported result
-// expect-note: otherwise_must_return_same_or_a_behavior<void>
+// expect: casty::behaviors: the handler of a request returns nothing
+// expect-note: handler_returns_nothing_for_request<Withdraw>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

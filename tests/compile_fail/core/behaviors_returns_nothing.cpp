@@ -1,11 +1,11 @@
-// expect: casty::behaviors: a handler has an unsupported result
-// expect-note: handler_must_return_same_or_a_behavior<Deposit, void>
+// expect: casty::behaviors: the handler of a request returns nothing
+// expect-note: handler_returns_nothing_for_request<GetBalance>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"
 
 #ifdef CASTY_CONTROL
-auto account = behaviors::receive<Account>(deposit, withdraw, balance);
-#else
 auto account = behaviors::receive<Account>([](Deposit) {}, withdraw, balance);
+#else
+auto account = behaviors::receive<Account>(deposit, withdraw, [](const GetBalance&) {});
 #endif

@@ -11,6 +11,10 @@
 #include "casty/core/handlers.hpp"
 #include "casty/meta/copyable.hpp"
 
+// After handlers.hpp, so that its errors have a short chain of includes.
+#include "casty/core/detail/handler_group.hpp"
+#include "casty/core/detail/message_sets.hpp"
+
 namespace casty::detail {
 
 // Storage for a context that stays valid until the actor stops.
@@ -27,30 +31,10 @@ struct task_operations {
 // Returns storage for the task.
 [[nodiscard]] void* suspend(cell* self, envelope* message, const task_operations& operations);
 
-template <unsigned Position, class Handler>
-struct held_handler {
-  [[no_unique_address]] Handler handler;
-};
-
-template <class Positions, class... Handlers>
-struct held_handlers;
-
-template <unsigned... Positions, class... Handlers>
-struct held_handlers<std::integer_sequence<unsigned, Positions...>, Handlers...>
-    : held_handler<Positions, Handlers>... {};
-
-template <unsigned Position, class Handler>
-[[gnu::always_inline]] inline const Handler& handler_at(
-    const held_handler<Position, Handler>& held) noexcept {
-  return held.handler;
-}
-
 template <class State, class... Handlers>
 struct closure {
-  using handlers =
-      held_handlers<std::make_integer_sequence<unsigned, sizeof...(Handlers)>, Handlers...>;
   [[no_unique_address]] State state;
-  [[no_unique_address]] handlers held;
+  [[no_unique_address]] handler_group<Handlers...> held;
 };
 
 // Only an aggregate is inspected, so that a lambda costs no compile time.
@@ -173,40 +157,65 @@ template <class Protocol, class Message, class State, class... Ignored>
   return step::ignored;
 }
 
-template <class Protocol, class Message, class State, class Handler>
-[[gnu::always_inline]] inline step serve_by(const otherwise_t<Handler>& other, State& state,
-                                            const served& now,
-                                            const closure_access<Protocol>& access) {
-  using settles = settlement<Protocol, destroyed_as<Message>>;
-  if constexpr (std::is_invocable_v<const Handler&>) {
-    return settles::settle(other.handler(), state, now, access);
-  } else {
-    using result = std::invoke_result_t<const Handler&, actor_context<Protocol>&>;
-    actor_context<Protocol> local(now.self);
-    auto& ctx = detail::context_for<Protocol, result>(now, local);
-    return settles::settle(other.handler(ctx), state, now, access);
-  }
+template <class Protocol, class Message, class State, class... Stashed>
+[[gnu::always_inline]] inline step serve_by(const stash_t<Stashed...>&, State&, const served& now,
+                                            const closure_access<Protocol>&) {
+  auto& message = detail::payload_of<Message>(now.message);
+  actor_context<Protocol>(now.self).stash(static_cast<Message&&>(message));
+  message.~Message();
+  return step::same;
 }
+
+template <class Request, class State>
+struct result_is_state_not_reply {
+  template <class...>
+  [[deprecated("casty::behaviors::with_state: the result becomes the next state, and is not sent "
+               "as the reply; call reply_to.tell or assign to State&, and return behaviors::same")]]
+  static constexpr void warning() {}
+};
+
+template <class Form, class State>
+concept state_looks_like_reply = __is_same(typename Form::result, State) && is_replaceable<State> &&
+                                 is_reply_for<State, typename Form::message>;
 
 template <class Protocol, class Message, class State, class Handler>
 [[gnu::always_inline]] inline step serve_by(const Handler& handler, State& state, const served& now,
                                             const closure_access<Protocol>& access) {
   using settles = settlement<Protocol, destroyed_as<Message>>;
-  using form = typename described<Protocol, State, Handler>::shape;
+  using form = typename described<Protocol, State, Handler>::template form<Message>;
+  using returned = typename form::result;
   // A handler that takes the message by value or by `&&` gets it moved out of the envelope.
   using parameter = typename form::parameter;
   auto& message = detail::payload_of<Message>(now.message);
   if constexpr (form::copies_state) {
     detail::warn<pass_copy_of_state<Message, State>>();
+  } else if constexpr (state_looks_like_reply<form, State>) {
+    detail::warn<result_is_state_not_reply<Message, State>>();
   }
-  if constexpr (!form::takes_context && !form::takes_state) {
+  if constexpr (!is_result<returned, Protocol, State> && !form::takes_context) {
+    const no_state none;
+    return settles::settle(
+        detail::call_and_reply<form, behavior<Protocol>>(handler, none, state, message), state, now,
+        access);
+  } else if constexpr (!is_result<returned, Protocol, State>) {
+    using applied_result = std::conditional_t<is_task<returned>, returned, outcome>;
+    actor_context<Protocol> local(now.self);
+    auto& ctx = detail::context_for<Protocol, applied_result>(now, local);
+    return settles::settle(
+        detail::call_and_reply<form, behavior<Protocol>>(handler, ctx, state, message), state, now,
+        access);
+  } else if constexpr (__is_same(parameter, void) && !form::takes_context) {  // `otherwise`
+    return settles::settle(handler.handler(), state, now, access);
+  } else if constexpr (!form::takes_context && !form::takes_state) {
     return settles::settle(handler(static_cast<parameter&&>(message)), state, now, access);
   } else if constexpr (!form::takes_context) {
     return settles::settle(handler(state, static_cast<parameter&&>(message)), state, now, access);
   } else {
     actor_context<Protocol> local(now.self);
-    auto& ctx = detail::context_for<Protocol, typename form::result>(now, local);
-    if constexpr (form::takes_state) {
+    auto& ctx = detail::context_for<Protocol, returned>(now, local);
+    if constexpr (__is_same(parameter, void)) {
+      return settles::settle(handler.handler(ctx), state, now, access);
+    } else if constexpr (form::takes_state) {
       return settles::settle(handler(ctx, state, static_cast<parameter&&>(message)), state, now,
                              access);
     } else {
@@ -219,7 +228,7 @@ template <class Protocol, class State, class... Handlers>
 const behavior_operations* operations_for() noexcept;
 
 template <class Described>
-concept awaits = is_task<typename Described::shape::result>;
+concept awaits = is_task<typename Described::shape::result> || Described::has_task;
 
 // Functions that need the type of the whole closure.
 template <class Protocol, class State, class... Handlers>
@@ -290,17 +299,16 @@ const behavior_operations* operations_for() noexcept {
   return &table_of<Protocol, State, Handlers...>.operations;
 }
 
-// Moves from `state` and from all `handlers`.
-template <class Protocol, class State, class... Handlers>
-[[nodiscard, gnu::always_inline]] inline behavior<Protocol> make_behavior(State& state,
-                                                                          Handlers&... handlers) {
+// Moves from `state`.
+template <class Protocol, class State, class Positions, class... Handlers>
+[[nodiscard, gnu::always_inline]] inline behavior<Protocol> make_behavior(
+    State& state, held_handlers<Positions, Handlers...>&& handlers) {
   using closure_type = closure<State, Handlers...>;
-  using handlers_type = typename closure_type::handlers;
   // Instantiated from here, because compilers omit the middle of a long chain of instantiations.
   (void)&if_this_copy_fails_hold_the_value_in_a_unique_ptr<closure_type>;
   return behavior_access::make<Protocol, closure_type>(
       table_of<Protocol, State, Handlers...>.operations, static_cast<State&&>(state),
-      handlers_type{{static_cast<Handlers&&>(handlers)}...});
+      static_cast<decltype(handlers)>(handlers));
 }
 
 }  // namespace casty::detail

@@ -5,6 +5,7 @@
 
 #include <type_traits>
 
+#include "casty/core/detail/message_sets.hpp"
 #include "casty/core/handlers.hpp"
 
 namespace casty::detail {
@@ -23,6 +24,12 @@ inline constexpr bool is_command_context = false;
 template <class Protocol>
 inline constexpr bool is_command_context<command_context<Protocol>&> = true;
 
+// True if a refused result would be valid for another message, or for another layout of this one.
+template <class Shape, class State>
+concept fails_to_reply =
+    rules<State>::adds_same && (is_nothing<typename Shape::result> ||
+                                is_reply_for<typename Shape::result, typename Shape::message>);
+
 template <class Protocol, class State, class Handler,
           class Shape = typename described<Protocol, State, Handler>::shape>
 consteval auto flaw_of() {
@@ -39,11 +46,21 @@ consteval auto flaw_of() {
     return complaint<otherwise_takes_nothing_or_the_context_of, Protocol>{};
   } else if constexpr (Shape::flaw == defect::rest_result) {
     return complaint<otherwise_must_return_same_or_a_behavior, typename Shape::result>{};
+  } else if constexpr (Shape::flaw == defect::each_arguments) {
+    return complaint<each_cannot_call_its_function_with, message>{};
+  } else if constexpr (Shape::flaw == defect::each_ambiguous) {
+    return complaint<each_has_several_overloads_for, message>{};
+  } else if constexpr (Shape::flaw == defect::cannot_stash) {
+    return complaint<stash_needs_a_later_behavior_of, Protocol>{};
   } else if constexpr (is_command_context<typename Shape::first> &&
                        !is_context<command_context<Protocol>&, Protocol, State>) {
     return complaint<command_context_is_only_for_on_command, message>{};
   } else if constexpr (Shape::flaw == defect::arguments) {
     return complaint<handler_must_take_context_then_state_then, message, Protocol>{};
+  } else if constexpr (fails_to_reply<Shape, State> && is_nothing<typename Shape::result>) {
+    return complaint<handler_returns_nothing_for_request, message>{};
+  } else if constexpr (fails_to_reply<Shape, State>) {
+    return complaint<result_cannot_reach_the_reply_to_of, message>{};
   } else {
     return complaint<handler_must_return_same_or_a_behavior, message, typename Shape::result>{};
   }
@@ -80,6 +97,28 @@ consteval auto misfit(meta::type_list<Problems...>) {
   return complaint<handlers_do_not_fit, Protocol, Problems...>{};
 }
 
+template <const auto& Plan, class... Messages, unsigned... Positions>
+consteval auto requests_of_rest(meta::type_list<Messages...>,
+                                std::integer_sequence<unsigned, Positions...>) {
+  return meta::concat<meta::list_if<
+      Plan.handler_of[Positions] == Plan.rest && expects_reply<Messages>, Messages>...>{};
+}
+
+// The requests that are left to the `behaviors::otherwise` among the handlers, if it returns
+// nothing.
+template <class Protocol, class State, class... Handlers>
+consteval auto forgotten_requests() {
+  using list = messages_of<Protocol>;
+  using rest = meta::at<meta::type_list<Handlers...>, plan_of<Protocol, State, Handlers...>.rest>;
+  using form = typename described<Protocol, State, rest>::shape;
+  if constexpr (is_result<typename form::result, Protocol, State>) {
+    return meta::type_list<>{};
+  } else {
+    return detail::requests_of_rest<plan_of<Protocol, State, Handlers...>>(
+        list{}, std::make_integer_sequence<unsigned, list::size>{});
+  }
+}
+
 // Returns the first handler that is invalid by itself. If there is none, returns the mismatches
 // between handlers and protocol.
 template <class Protocol, class State, class... Handlers>
@@ -90,6 +129,10 @@ consteval auto first_flaw() {
     constexpr unsigned position =
         meta::first_true<(described<Protocol, State, Handlers>::flaw != defect::none)...>();
     return detail::flaw_of<Protocol, State, meta::at<meta::type_list<Handlers...>, position>>();
+  } else if constexpr (plan_of<Protocol, State, Handlers...>.fits &&
+                       plan_of<Protocol, State, Handlers...>.rests == 1) {
+    using requests = decltype(detail::forgotten_requests<Protocol, State, Handlers...>());
+    return complaint<handler_returns_nothing_for_request, meta::at<requests, 0>>{};
   } else {
     using list = messages_of<Protocol>;
     using claims = meta::concat<typename described<Protocol, State, Handlers>::messages...>;
@@ -111,8 +154,12 @@ consteval bool judge() {
   if constexpr (!requires { sizeof(Protocol); }) {
     return false;
   } else if constexpr (without_flaw<Protocol, State, Handlers...>) {
-    return plan_of<Protocol, State, Handlers...>.fits &&
-           !several_rests<Protocol, State, Handlers...>;
+    constexpr const auto& made = plan_of<Protocol, State, Handlers...>;
+    if constexpr (made.rests == 1) {
+      return made.fits && detail::forgotten_requests<Protocol, State, Handlers...>().size == 0;
+    } else {
+      return made.fits && made.rests == 0;
+    }
   } else {
     return false;
   }
@@ -120,5 +167,19 @@ consteval bool judge() {
 
 template <class Protocol, class State, class... Handlers>
 concept fits = detail::judge<Protocol, State, Handlers...>();
+
+// `fits` and `complaint_of` for a list of handlers.
+template <class Protocol, class State, class Handlers>
+inline constexpr bool all_fit = false;
+template <class Protocol, class State, class... Handlers>
+inline constexpr bool all_fit<Protocol, State, meta::type_list<Handlers...>> =
+    detail::judge<Protocol, State, Handlers...>();
+
+template <class Protocol, class State, class Handlers>
+struct complaint_among;
+template <class Protocol, class State, class... Handlers>
+struct complaint_among<Protocol, State, meta::type_list<Handlers...>> {
+  using type = complaint_of<Protocol, State, Handlers...>;
+};
 
 }  // namespace casty::detail

@@ -49,8 +49,8 @@ class entity final : public entity_shell<Commands, Events, Parts, event_state> {
   using effect_type = effect<Events, Commands>;
   template <class Message>
   static constexpr bool has_draft =
-      takes_command_context<Commands, command_tag,
-                            typename command_plan::template handler<Message>>;
+      std::is_same_v<typename command_plan::template form<Message>::first,
+                     command_context<Commands>&>;
 
  public:
   using inner = typename shell::inner;
@@ -142,7 +142,18 @@ class entity final : public entity_shell<Commands, Events, Parts, event_state> {
     if constexpr (has_draft<Message>) {
       ctx_.entity_ = this;
     }
-    return detail::call_handler<command_tag>(function, ctx_, std::as_const(state_), message);
+    using form = typename command_plan::template form<Message>;
+    actor_context<Commands>& ctx = ctx_;
+    if constexpr (is_ignore<handler>) {
+      return outcome::same;
+    } else if constexpr (!is_result<typename form::result, Commands, command_tag>) {
+      return detail::call_and_reply<form, outcome>(function, ctx, std::as_const(state_), message);
+    } else {
+      if constexpr (events_look_like_reply<typename form::result, typename form::message>) {
+        detail::warn<result_is_events_not_reply<Message>>();
+      }
+      return detail::call_as<form>(function, ctx, std::as_const(state_), message);
+    }
   }
 
   // Encodes the events of a handler's result into `records`, applies them, and returns the next

@@ -1,5 +1,5 @@
 /// @file
-/// Rules for the handlers of commands and events, and functions that call them.
+/// Rules for the handlers of commands and events.
 #pragma once
 
 #include <type_traits>
@@ -16,10 +16,10 @@ namespace casty::detail {
 template <class Protocol, class... Handlers>
 struct handlers_of {
   using protocol = Protocol;
-  using types = meta::type_list<Handlers...>;
+  using flat = flat_handlers<class_of_member, Handlers...>;
+  using types = typename flat::types;
 
-  held_handlers<std::make_integer_sequence<unsigned, sizeof...(Handlers)>, Handlers...>
-      handler_pack;
+  typename flat::group handler_pack;
 };
 
 // Tags that take the place of the state, to select the rules for handlers.
@@ -31,6 +31,9 @@ struct command_state;
 template <class State>
 struct rules<event_state<State>> {
   using state = State;
+  using passed_state = State&;
+  static constexpr bool has_context = false;
+  static constexpr bool adds_same = false;
   template <class Result, class Protocol>
   static constexpr bool allow = std::is_same_v<Result, State>;
 };
@@ -44,6 +47,9 @@ inline constexpr bool is_effect<task<Result>, Events, Commands> =
 template <class State, class Events, class Commands>
 struct rules<command_state<State, Events, Commands>> {
   using state = State;
+  using passed_state = const State&;
+  static constexpr bool has_context = true;
+  static constexpr bool adds_same = true;
   template <class Result, class Protocol>
   static constexpr bool allow = is_effect<Result, Events, Commands>;
 };
@@ -55,7 +61,8 @@ inline constexpr bool
 template <class Protocol, class Tag, class Handler>
 concept takes_command_context =
     std::is_same_v<typename described<Protocol, Tag, Handler>::shape::first,
-                   command_context<Protocol>&>;
+                   command_context<Protocol>&> ||
+    described<Protocol, Tag, Handler>::has_command_context;
 
 // Maps each message to its handler, and to the position of the handler.
 template <class Protocol, class Tag, class Handlers>
@@ -68,39 +75,29 @@ struct served_by<Protocol, Tag, meta::type_list<Handlers...>> {
                                                                     Message>]);
   template <class Message>
   using handler = meta::at<meta::type_list<Handlers...>, position<Message>>;
+  template <class Message>
+  using form = typename described<Protocol, Tag, handler<Message>>::template form<Message>;
   static constexpr bool has_command_context =
       meta::any_of<takes_command_context<Protocol, Tag, Handlers>...>;
 };
 
-template <class Tag, class Protocol, class State, class Message, class... Ignored>
-outcome call_handler(const ignore_t<Ignored...>&, actor_context<Protocol>&, const State&,
-                     Message&) {
-  return outcome::same;
-}
-template <class Tag, class Protocol, class State, class Message, class Handler>
-auto call_handler(const otherwise_t<Handler>& other, actor_context<Protocol>& ctx, const State&,
-                  Message&) {
-  if constexpr (std::is_invocable_v<const Handler&>) {
-    return other.handler();
-  } else {
-    return other.handler(ctx);
-  }
-}
-template <class Tag, class Protocol, class State, class Message, class Handler>
-auto call_handler(const Handler& handler, actor_context<Protocol>& ctx, const State& state,
-                  Message& message) {
-  using form = typename described<Protocol, Tag, Handler>::shape;
-  using parameter = typename form::parameter;
-  if constexpr (form::takes_context && form::takes_state) {
-    return handler(static_cast<typename form::first>(ctx), state,
-                   static_cast<parameter&&>(message));
-  } else if constexpr (form::takes_context) {
-    return handler(static_cast<typename form::first>(ctx), static_cast<parameter&&>(message));
-  } else if constexpr (form::takes_state) {
-    return handler(state, static_cast<parameter&&>(message));
-  } else {
-    return handler(static_cast<parameter&&>(message));
-  }
-}
+template <class Handler>
+inline constexpr bool is_ignore = false;
+template <class... Parts>
+inline constexpr bool is_ignore<ignore_t<Parts...>> = true;
+
+template <class Request>
+struct result_is_events_not_reply {
+  template <class...>
+  [[deprecated("casty::on_command: the returned events are persisted, and are not sent as the "
+               "reply; call reply_to.tell, and return behaviors::same or a casty::effect")]]
+  static constexpr void warning() {}
+};
+
+// True if an effect is a vector of events that would also fit as the reply.
+template <class Result, class Message>
+concept events_look_like_reply = requires {
+  typename std::remove_cvref_t<typename final_result<Result>::type>::value_type;
+} && is_reply_for<Result, Message>;
 
 }  // namespace casty::detail

@@ -56,11 +56,15 @@ class entity_shell : public entity_base {
   template <class Event>
   void apply(Event& event) {
     using handler = typename event_plan::template handler<Event>;
-    using form = typename described<Events, event_tag, handler>::shape;
+    using form = typename event_plan::template form<Event>;
     const handler& function =
         detail::handler_at<event_plan::template position<Event>>(parts_->on_event.handler_pack);
     using parameter = typename form::parameter;
-    if constexpr (std::is_void_v<typename form::result>) {
+    if constexpr (std::is_void_v<parameter>) {
+      if constexpr (!is_ignore<handler>) {
+        state_ = function.handler();  // `behaviors::otherwise`
+      }
+    } else if constexpr (std::is_void_v<typename form::result>) {
       function(state_, static_cast<parameter&&>(event));
     } else if constexpr (form::takes_state) {
       state_ =

@@ -18,7 +18,7 @@ template <class State, class OnEvent, class OnCommand>
 struct typed_code : entity_code {
   using commands = typename OnCommand::protocol;
   using events = typename OnEvent::protocol;
-  using rules = short_rules<State, events, OnCommand>;
+  using rules = short_rules<State, events, commands, typename OnCommand::types>;
 
   State initial_state;
   OnEvent on_event;
@@ -128,7 +128,9 @@ class short_entity final
     const auto& function = detail::handler_at<rules::plan::template position<Message>>(
         this->parts_->on_command.handler_pack);
     if constexpr (std::is_void_v<typename form::parameter>) {
-      if constexpr (requires { function.handler(); }) {  // `behaviors::otherwise`
+      if constexpr (form::takes_context) {  // `behaviors::otherwise`
+        return function.handler(ctx);
+      } else if constexpr (requires { function.handler(); }) {
         return function.handler();
       }
     } else if constexpr (form::takes_context && form::takes_state) {

@@ -101,11 +101,17 @@ struct short_command;
 template <class State>
 struct rules<short_event<State>> {
   using state = State;
+  using passed_state = State&;
+  static constexpr bool has_context = false;
+  static constexpr bool adds_same = false;
   template <class Result, class Protocol>
   static constexpr bool allow = true;
 };
 template <class State, class Context>
-struct rules<short_command<State, Context>> : rules<short_event<State>> {};
+struct rules<short_command<State, Context>> : rules<short_event<State>> {
+  using passed_state = const State&;
+  static constexpr bool has_context = true;
+};
 
 template <class Type, class Protocol, class State>
 inline constexpr bool is_context<Type, Protocol, short_event<State>> = false;
@@ -146,30 +152,25 @@ template <class... Messages>
 auto watches_in(meta::type_list<Messages...>) -> decltype(detail::ignoring(
     typename join_all<meta::type_list<>, typename watch_traits<Messages>::listed...>::type{}));
 
-// A number must not convert, because that could narrow it.
 template <class Returned, class Wanted>
 concept serves_as = std::is_same_v<Returned, Wanted> ||
                     (std::is_void_v<Returned> && std::is_same_v<Wanted, done>) ||
-                    (std::is_class_v<Wanted> && std::is_convertible_v<Returned, Wanted>);
+                    converts_to_reply<Returned, Wanted>;
 
 /// The handlers of a protocol, with casty's own one for its watches.
-template <class State, class Events, class OnCommand>
+template <class State, class Events, class Commands, class Handlers>
 struct short_rules;
 template <class State, class Events, class Commands, class... Handlers>
-struct short_rules<State, Events, handlers_of<Commands, Handlers...>> {
+struct short_rules<State, Events, Commands, meta::type_list<Handlers...>> {
   using context = entity_context<Commands, Events>;
   using tag = short_command<State, context>;
   using own_handler = decltype(detail::watches_in(messages_of<Commands>{}));
   using plan = served_by<Commands, tag, meta::type_list<Handlers..., own_handler>>;
 
-  // `behaviors::ignore` has no shape of its own.
   template <class Handler>
-  struct form_of : shape<void, void, false, false, defect::none> {};
-  template <class Handler>
-    requires requires { typename described<Commands, tag, Handler>::shape; }
-  struct form_of<Handler> : described<Commands, tag, Handler>::shape {};
+  using form_of = typename described<Commands, tag, Handler>::shape;
   template <class Message>
-  using form = form_of<typename plan::template handler<Message>>;
+  using form = typename plan::template form<Message>;
 
   template <class Handler>
   static consteval auto check_arguments() {
@@ -230,15 +231,16 @@ struct short_rules<State, Events, handlers_of<Commands, Handlers...>> {
   }
 };
 
-template <class State, class Form>
+template <class State, class Plan, class Event, class Form = typename Plan::template form<Event>>
 using check_of_event = std::conditional_t<
     std::is_same_v<typename Form::result, State> ||
+        is_ignore<typename Plan::template handler<Event>> ||
         (std::is_void_v<typename Form::result> && std::is_same_v<typename Form::first, State&>),
-    no_complaint,
-    complaint<event_handler_must_return_the_state, typename Form::message, typename Form::result>>;
+    no_complaint, complaint<event_handler_must_return_the_state, Event, typename Form::result>>;
 
-template <class State, class Events, class... Handlers>
-consteval auto check_events(meta::type_list<Handlers...> /*handlers*/) {
+template <class State, class Events, class... Handlers, class... All>
+consteval auto check_events(meta::type_list<Handlers...> /*handlers*/,
+                            meta::type_list<All...> /*events*/) {
   using tag = short_event<State>;
   using stored = decltype(detail::flaw_among(messages_of<Events>{}));
   if constexpr (!meta::is_copyable<State>) {
@@ -246,10 +248,10 @@ consteval auto check_events(meta::type_list<Handlers...> /*handlers*/) {
   } else if constexpr (!fits<Events, tag, Handlers...>) {
     return complaint_of<Events, tag, Handlers...>{};
   } else {
-    return typename first_of<
-        check_of_event<State, typename described<Events, tag, Handlers>::shape>...,
-        std::conditional_t<std::is_same_v<stored, wire::detail::no_flaw>, no_complaint,
-                           stored>>::type{};
+    using event_plan = served_by<Events, tag, meta::type_list<Handlers...>>;
+    return typename first_of<check_of_event<State, event_plan, All>...,
+                             std::conditional_t<std::is_same_v<stored, wire::detail::no_flaw>,
+                                                no_complaint, stored>>::type{};
   }
 }
 

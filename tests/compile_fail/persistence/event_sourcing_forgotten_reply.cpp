@@ -1,0 +1,26 @@
+// expect: casty::behaviors: the handler of a request returns nothing
+// expect-note: handler_returns_nothing_for_request<History>
+#include "../support/ledger_events.hpp"
+
+struct History {
+  casty::reply_to<std::vector<Deposited>> reply_to;
+};
+
+#ifdef CASTY_CONTROL
+constexpr auto history = [](const History& m) {
+  m.reply_to.tell({});
+  return behaviors::same;
+};
+#else
+constexpr auto history = [](const History&) {};
+#endif
+
+auto account(const casty::journal& journal) {
+  return behaviors::event_sourced(casty::event_sourcing{
+      .entity_id = "a",
+      .journal = journal,
+      .initial_state = 1,
+      .on_event = casty::on_event<Deposited>(behaviors::ignore<Deposited>),
+      .on_command = casty::on_command<History>(history),
+  });
+}
