@@ -117,8 +117,8 @@ struct gathered_handlers<State, meta::type_list<handler_place<Part, Position, Ha
   template <class... Parts>
   [[gnu::always_inline]] static constexpr group take(Parts&... parts) {
     using positions = std::make_integer_sequence<unsigned, sizeof...(Parts)>;
-    [[maybe_unused]] meta::argument_pack<positions, Parts&...> all{{parts}...};
-    return {{handler_place<Part, Position, Handlers>::take(meta::take<Part>(all))}...};
+    [[maybe_unused]] meta::argument_pack<positions, Parts&...> arguments{{parts}...};
+    return {{handler_place<Part, Position, Handlers>::take(meta::take<Part>(arguments))}...};
   }
 };
 
