@@ -107,7 +107,7 @@ template <class Part, class... More, class Handler>
 template <class Protocol, class... Handlers>
 [[nodiscard]] behavior<Protocol> receive(Handlers... handlers) {
   using flat = detail::flat_handlers<no_state, Handlers...>;
-  if constexpr (detail::all_fit<Protocol, no_state, typename flat::types>) {
+  if constexpr (detail::judge<Protocol, no_state>(typename flat::types{})) {
     no_state none;
     return detail::make_behavior<Protocol>(none, flat::take(handlers...));
   } else {
@@ -136,7 +136,7 @@ template <class Protocol, class... Handlers>
 template <class Protocol, class State, class... Handlers>
 [[nodiscard]] behavior<Protocol> with_state(State state, Handlers... handlers) {
   using flat = detail::flat_handlers<State, Handlers...>;
-  if constexpr (detail::all_fit<Protocol, State, typename flat::types>) {
+  if constexpr (detail::judge<Protocol, State>(typename flat::types{})) {
     return detail::make_behavior<Protocol>(state, flat::take(handlers...));
   } else {
     using complaint = detail::complaint_among<Protocol, State, typename flat::types>;

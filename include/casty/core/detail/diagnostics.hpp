@@ -150,7 +150,7 @@ using complaint_of = decltype(detail::first_flaw<Protocol, State, Handlers...>()
 
 // True if `behaviors::receive` and `with_state` accept the handlers.
 template <class Protocol, class State, class... Handlers>
-consteval bool judge() {
+consteval bool judge(meta::type_list<Handlers...> /*handlers*/) {
   if constexpr (!requires { sizeof(Protocol); }) {
     return false;
   } else if constexpr (without_flaw<Protocol, State, Handlers...>) {
@@ -166,14 +166,14 @@ consteval bool judge() {
 }
 
 template <class Protocol, class State, class... Handlers>
-concept fits = detail::judge<Protocol, State, Handlers...>();
+concept fits = detail::judge<Protocol, State>(meta::type_list<Handlers...>{});
 
 // `fits` and `complaint_of` for a list of handlers.
 template <class Protocol, class State, class Handlers>
 inline constexpr bool all_fit = false;
 template <class Protocol, class State, class... Handlers>
 inline constexpr bool all_fit<Protocol, State, meta::type_list<Handlers...>> =
-    detail::judge<Protocol, State, Handlers...>();
+    detail::judge<Protocol, State>(meta::type_list<Handlers...>{});
 
 template <class Protocol, class State, class Handlers>
 struct complaint_among;
