@@ -23,6 +23,7 @@ example_programs = [
   '34_traces.cpp',
   '38_value_types.cpp',
   '39_protocols.cpp',
+  '40_shared_handlers.cpp',
 ]
 
 # The small programs run for a moment, so optimizing them would only slow down the build.
