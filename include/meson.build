@@ -106,6 +106,7 @@ public_headers = [
   'casty/runtime/context.hpp',
   'casty/runtime/deprecated.hpp',
   'casty/runtime/events.hpp',
+  'casty/runtime/local_worker.hpp',
   'casty/runtime/log.hpp',
   'casty/runtime/metrics.hpp',
   'casty/runtime/options.hpp',

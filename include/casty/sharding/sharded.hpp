@@ -237,6 +237,10 @@ template <class Protocol>
 actor_ref<Protocol> clustered_actor_system::spawn(singleton_behavior<Protocol> single,
                                                   std::string_view name) {
   if constexpr (detail::is_sendable<Protocol>) {
+    if (single.options.on.number() != 0) {
+      throw error(errc::bad_argument,
+                  "a singleton cannot run on a local_worker; let it send to an actor there");
+    }
     const detail::entity_factory factory(
         [make = std::move(single.make_actor)](const std::string&, const detail::shard_actors&) {
           return make();

@@ -89,6 +89,11 @@ struct idle_probe : worker_call {
   return (actor->flags & scheduled) != 0 || actor->rare == nullptr || !actor->rare->is_unchanged;
 }
 
+// A probe would wait until the program runs the worker, and the messages of the entity with it.
+[[nodiscard]] bool is_on_local_worker(const actor_handle& actor) noexcept {
+  return home_of(actor.actor)->listener != nullptr;
+}
+
 void probe_family(cell* actor, const std::shared_ptr<idle_wave>& wave) {
   const local_family family(actor);
   for (cell* const each : family.actors) {
@@ -98,6 +103,10 @@ void probe_family(cell* actor, const std::shared_ptr<idle_wave>& wave) {
     }
     rare_data_of(each).is_unchanged = true;
     each->flags |= idle_timed;  // its next turn calls `note_activity`
+  }
+  if (std::ranges::any_of(family.on_other_workers, is_on_local_worker)) {
+    wave->is_busy = true;
+    return;
   }
   const auto arrive = [](worker& /*worker*/, cell* child, worker_call& call) {
     probe_family(child, static_cast<idle_probe&>(call).wave);

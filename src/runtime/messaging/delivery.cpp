@@ -148,7 +148,7 @@ void end_send(worker_inbox& to, envelope* message, bool is_taken) noexcept {
     to.wakers.fetch_add(1, std::memory_order_seq_cst);
     if (to.asleep.exchange(0, std::memory_order_seq_cst) != 0) {
       if (system_services* system = system_of(to)) {
-        system->platform.scheduler->wake(to.number);
+        to.listener == nullptr ? system->platform.scheduler->wake(to.number) : to.listener->wake();
       }
     }
     to.wakers.fetch_sub(1, std::memory_order_release);

@@ -65,6 +65,7 @@ enum class worker_use : std::uint8_t {
   actors,     // actors, which move between these workers
   dedicated,  // one blocking actor and its children, or the actors of a `thread_pool`
   timers,     // the timers of the system and the timeouts of futures; no actors
+  local,      // the actors of a `local_worker`, on a thread of the program
 };
 
 // Threads: everything belongs to the worker's thread, except `inbox`, to which other threads push,
@@ -112,6 +113,10 @@ struct worker {
     return shutting_down && first_top == 0 && runnable_.empty() && migrated_in == 0 &&
            migration_target_ == nullptr && !has_requested_work_ && !inbox->expects_actors();
   }
+
+  // For local_slot.hpp. Any thread may end a run by setting its deadline to INT64_MIN.
+  void run_local(const std::atomic<std::int64_t>& deadline, bool runs_turns) noexcept;
+  void stop_local_actors() noexcept;
 
   // For placement.hpp. The two migrations return false if no worker takes the actors.
   [[nodiscard]] bool may_begin_migration() const noexcept {
@@ -264,6 +269,7 @@ struct worker {
   [[nodiscard]] unsigned run_turns(unsigned turns) noexcept;
   [[nodiscard]] unsigned run_sampled_turns(unsigned turns) noexcept;
   void run_chosen_turn() noexcept;
+  void run_local_turn(const std::atomic<std::int64_t>& deadline) noexcept;
   template <bool Traced>
   bool run_turn(cell* actor, unsigned messages) noexcept;
   [[gnu::noinline]] void run_slow_turn(cell* actor, unsigned messages) noexcept;
