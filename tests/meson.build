@@ -83,6 +83,8 @@ unit_tests = {
     'runtime/context_waits.cpp',
     'runtime/coroutines.cpp',
     'runtime/ask_lambdas.cpp',
+    'runtime/ask_many.cpp',
+    'runtime/actor/keyed_pipes.cpp',
     'runtime/actor/foreign_stop.cpp',
     'runtime/messaging/guest_wait.cpp',
     'runtime/endings.cpp',
@@ -276,6 +278,7 @@ unit_tests = {
   ],
   'sharding': [
     'sharding/entity_ref_exactly_once.cpp',
+    'sharding/entity_ref_ask_many.cpp',
     'sharding/sharded_placement.cpp',
     'sharding/sharded_remembered.cpp',
     'sharding/shard.cpp',

@@ -10,6 +10,7 @@
 #include "casty/core/terminated.hpp"
 #include "casty/meta/copyable.hpp"
 #include "casty/runtime/ask.hpp"
+#include "casty/runtime/detail/fan_out_entry.hpp"
 #include "casty/runtime/detail/mapped_pipe.hpp"
 #include "casty/runtime/log.hpp"
 #include "casty/runtime/options.hpp"
@@ -218,6 +219,27 @@ class actor_context {
             detail::if_foreign<RequestNotInProtocol, Other> = 0>
   detail::refused<pending, RequestNotInProtocol> ask(const Ref<Other>& ref, Fields&&...) = delete;
 
+  /// Asks each of `refs`, and gathers all results: see `actor_system::ask_all`.
+  template <class Message, class Refs = detail::narrowed_refs<Message>, class... Fields>
+  auto ask_all(Refs&& refs, Fields&&... fields) {
+    return detail::ask_many<pending, Message, detail::gather::all>::send(
+        actor_, std::forward<Refs>(refs), std::forward<Fields>(fields)...);
+  }
+  template <class Message, class Ref, class... Fields>
+  auto ask_all(std::initializer_list<Ref>&& refs, Fields&&... fields) {
+    return ask_all<Message>(refs, std::forward<Fields>(fields)...);
+  }
+  /// Asks each of `refs`, and takes the first reply: see `actor_system::ask_any`.
+  template <class Message, class Refs = detail::narrowed_refs<Message>, class... Fields>
+  auto ask_any(Refs&& refs, Fields&&... fields) {
+    return detail::ask_many<pending, Message, detail::gather::any>::send(
+        actor_, std::forward<Refs>(refs), std::forward<Fields>(fields)...);
+  }
+  template <class Message, class Ref, class... Fields>
+  auto ask_any(std::initializer_list<Ref>&& refs, Fields&&... fields) {
+    return ask_any<Message>(refs, std::forward<Fields>(fields)...);
+  }
+
   /// Starts an operation that ends with a callback, and returns its result like the reply to an
   /// ask:
   ///
@@ -244,20 +266,32 @@ class actor_context {
 
   /// Turns a pending reply into a message to this actor:
   ///
-  ///     (result<Reply>) -> a message of Protocol
+  ///     (result<Reply>) -> a message of Protocol, or nothing
   ///
   /// The mapper runs on the actor's thread, between other messages. The actor does not wait for the
   /// reply.
   template <class Reply, class Mapper>
   void pipe_to_self(pending<Reply> pending_reply, Mapper mapper) {
+    detail::ask_handle asked(detail::ask_access::take(pending_reply));
     detail::pipe* mapping = detail::make_pipe<Protocol, Reply>(std::move(mapper));
-    detail::pipe_reply(detail::ask_access::take(pending_reply), mapping);
+    detail::pipe_reply(asked.release(), mapping);
   }
   template <class Reply, class Mapper>
   void pipe_to_self(future<Reply> pending_reply, Mapper mapper) {
+    detail::ask_handle asked(detail::ask_access::take(pending_reply));
     detail::pipe* mapping = detail::make_pipe<Protocol, Reply>(std::move(mapper));
-    detail::pipe_future(detail::ask_access::take(pending_reply), actor_, mapping);
+    detail::pipe_future(asked.release(), actor_, mapping);
   }
+  /// The same with a key, for a `pending` or a `future`. Cancels an earlier pipe with this key.
+  /// The keys of timers are separate.
+  template <class Ask, class Mapper, class Reply = detail::reply_of_ask<Ask>>
+  void pipe_to_self(std::string_view key, Ask pending_reply, Mapper mapper) {
+    detail::ask_handle ask(detail::ask_access::take(pending_reply));
+    detail::pipe_with_key(actor_, key, ask, detail::make_pipe<Protocol, Reply>(std::move(mapper)));
+  }
+  /// Destroys the mapper of a pipe, so that no message comes, even if the reply has arrived.
+  /// Returns false if no pipe has this key. A pipe has its key until its mapper is called.
+  bool cancel_pipe(std::string_view key) noexcept { return detail::cancel_pipe(actor_, key); }
 
   /// Stores a message for later.
   template <class Message, class Bare = std::remove_cvref_t<Message>>

@@ -36,12 +36,15 @@ struct keyed_timer : worker_timer {
   duration wall_offset;  // from the monotonic clock
 };
 
+struct pipe_keys;
+
 // Threads: the worker of the actor.
 struct timers_of_actor {
   std::map<std::string, std::unique_ptr<keyed_timer>, std::less<>> by_key;
   std::unordered_map<std::uint64_t, keyed_timer*> by_serial;
   std::unique_ptr<keyed_timer> idle;  // the receive timeout
   std::int64_t last_message = 0;
+  std::shared_ptr<pipe_keys> pipes;  // see keyed_pipes.cpp
 };
 
 struct timers_of_system {

@@ -32,6 +32,22 @@ void end_pipe(pipe* mapper, void (*end_open_ask)(ask_state*) noexcept) noexcept 
   destroy_pipe(mapper);
 }
 
+// The messages that a mapper sends belong to the trace of its pipe, like the one that it returns.
+[[gnu::noinline]] envelope* map_in_trace(cell* actor, pipe* mapper, ask_state* block,
+                                         const ask_failure& failure) {
+  const auto& piped = actor->rare->traces->piped;
+  const auto found = piped.find(mapper);
+  const trace_switch traced(found == piped.end() ? trace_context() : found->second);
+  try {
+    envelope* const made = mapper->make(mapper, handle_of(actor), block, failure);
+    attach_trace_of_pipe(actor, mapper, made);
+    return made;
+  } catch (...) {
+    attach_trace_of_pipe(actor, mapper, nullptr);
+    throw;
+  }
+}
+
 }  // namespace
 
 void link_pipe(cell* actor, pipe* mapper, envelope* holder) {
@@ -75,25 +91,23 @@ void drop_piped_reply(ask_state* block) noexcept {
 envelope* unwrap_piped_reply(cell* actor, envelope* message) {
   const actor_handle self = handle_of(actor);
   envelope* made = nullptr;
-  const auto pass_trace = [&](const pipe* mapper) {
+  const auto map = [&](pipe* mapper, ask_state* block, const ask_failure& failure) {
     if (actor->rare->traces != nullptr) [[unlikely]] {
-      attach_trace_of_pipe(actor, mapper, made);
+      return map_in_trace(actor, mapper, block, failure);
     }
+    return mapper->make(mapper, self, block, failure);
   };
   if (message->kind == envelope_kind::reply) {
     ask_state* block = ask_of(message);
     if (auto* mapper = static_cast<pipe*>(block->waiting)) {
       const bool has_failed = block->failure != errc{};
-      made = mapper->make(mapper, self, block,
-                          has_failed ? failure_of(block, block->failure) : ask_failure{});
-      pass_trace(mapper);
+      made = map(mapper, block, has_failed ? failure_of(block, block->failure) : ask_failure{});
     }
     drop_piped_reply(block);
   } else {
     const auto& end = payload_of<piped_end>(message);
     if (end.mapper != nullptr) {
-      made = end.mapper->make(end.mapper, self, end.block, end.failure);
-      pass_trace(end.mapper);
+      made = map(end.mapper, end.block, end.failure);
     }
     discard(message);
   }

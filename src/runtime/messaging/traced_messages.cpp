@@ -78,14 +78,13 @@ void keep_trace_of_pipe(cell* actor, const pipe* mapper) noexcept {
   if (actor->rare->traces != nullptr) {
     trace_context kept = current_trace;
     kept.sent_at = 0;
-    actor->rare->traces->piped.emplace_back(mapper, kept);
+    actor->rare->traces->piped.insert_or_assign(mapper, kept);
   }
 }
 
 void attach_trace_of_pipe(cell* actor, const pipe* mapper, envelope* made) noexcept {
   auto& piped = actor->rare->traces->piped;
-  const auto found =
-      std::ranges::find(piped, mapper, &std::pair<const pipe*, trace_context>::first);
+  const auto found = piped.find(mapper);
   if (found == piped.end()) {
     return;
   }

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -88,7 +89,7 @@ struct open_span {
 struct actor_traces {
   std::optional<open_span> span;  // of the current handler
   trace_context suspended;        // the trace with which that handler resumes
-  std::vector<std::pair<const pipe*, trace_context>> piped;
+  std::unordered_map<const pipe*, trace_context> piped;
 };
 
 }  // namespace casty::detail
