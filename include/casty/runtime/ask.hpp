@@ -258,7 +258,7 @@ template <template <class> class Ask, class Message, class Asker, class Protocol
   } else {
     using positions = std::make_integer_sequence<unsigned, trailing>;
     meta::argument_pack<positions, Fields...> pack{{std::forward<Fields>(fields)}...};
-    detail::post_message(
+    detail::post_sealed<marked_urgent<Message>>(
         to, detail::seal_with<Message>(to, ref_access::tag<Message>(ref), [&](void* storage) {
           detail::build_request<Message>(storage, std::make_integer_sequence<unsigned, leading>{},
                                          std::make_integer_sequence<unsigned, trailing - leading>{},
@@ -303,7 +303,7 @@ template <template <class> class Ask, class Message, class Reply, class Asker, c
   ask_state* block = detail::open_ask_for<Reply, Message>(asker, to);
   awaitable_with<Ask<Reply>, Make> made = ask_access::make<Ask<Reply>>(block);
   const reply_to<Reply> first = reply_access::make<Reply>(block);
-  detail::post_message(
+  detail::post_sealed<marked_urgent<Message>>(
       to, detail::seal_with<Message>(to, ref_access::tag<Message>(ref), [&](void* storage) {
         ::new (storage) Message(make(any_reply(block)));
       }));

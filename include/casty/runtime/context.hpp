@@ -12,6 +12,7 @@
 #include "casty/runtime/ask.hpp"
 #include "casty/runtime/detail/fan_out_entry.hpp"
 #include "casty/runtime/detail/mapped_pipe.hpp"
+#include "casty/runtime/detail/stash.hpp"
 #include "casty/runtime/log.hpp"
 #include "casty/runtime/options.hpp"
 #include "casty/runtime/timers.hpp"
@@ -69,8 +70,6 @@ void stop_when_idle(const actor_handle& actor, envelope* busy, envelope* idle);
 // `ended` is not null, the path of `watched` is stored in this ref of the message.
 void watch(cell* watcher, const actor_handle& watched, envelope* end, any_ref* ended);
 void unwatch(cell* watcher, const actor_handle& watched);
-void stash(cell* actor, envelope* message);
-void unstash_all(cell* actor) noexcept;
 
 }  // namespace detail
 
@@ -293,17 +292,28 @@ class actor_context {
   /// Returns false if no pipe has this key. A pipe has its key until its mapper is called.
   bool cancel_pipe(std::string_view key) noexcept { return detail::cancel_pipe(actor_, key); }
 
-  /// Stores a message for later.
+  /// Stores a message for later. The capacity of the mailbox does not limit the stash.
   template <class Message, class Bare = std::remove_cvref_t<Message>>
     requires accepts<Protocol, Bare>
   void stash(Message&& message) {
-    detail::stash(actor_, seal(std::forward<Message>(message)));
+    if constexpr (detail::can_be_stashed<Message, Bare>) {
+      detail::stash(actor_, seal(std::forward<Message>(message)));
+    } else {
+      stash_cannot_copy<Bare>::see();
+    }
   }
   template <class NotInProtocol>
     requires(!accepts<Protocol, std::remove_cvref_t<NotInProtocol>>)
   void stash(NotInProtocol) = delete;
-  /// Puts all stashed messages back into the mailbox, in their order, before all waiting messages.
+  /// Puts all stashed messages back into the mailbox, in their order, before the waiting messages.
+  /// Urgent messages still precede ordinary ones.
   void unstash_all() noexcept { detail::unstash_all(actor_); }
+  /// The same for the oldest `count` messages, or for all if there are fewer. If the handler of
+  /// such a message stashes it again, it regains its place before the rest of the stash.
+  /// @cost  Constant for each released message.
+  void unstash(std::size_t count) noexcept { detail::unstash(actor_, count); }
+  /// The number of messages in the stash, in constant time.
+  [[nodiscard]] std::size_t stashed() const noexcept { return detail::stash_size(actor_); }
 
   /// Timers that send messages to this actor.
   [[nodiscard]] actor_timers<Protocol> timers() const noexcept {

@@ -31,7 +31,9 @@ using owned_pipe = std::unique_ptr<pipe, pipe_deleter>;
 class keyed_pipe : public pipe {
  public:
   explicit keyed_pipe(owned_pipe mapper) noexcept
-      : pipe{&make_message, &destroy_keyed}, mapper_(std::move(mapper)) {}
+      : pipe{&make_message, &destroy_keyed}, mapper_(std::move(mapper)) {
+    is_urgent = mapper_->is_urgent;
+  }
 
   // Returns the pipe that had the key, or null.
   [[nodiscard]] pipe* take_key(std::shared_ptr<pipe_keys> keys, std::string_view key) {

@@ -7,6 +7,7 @@
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/scheduler/migration.hpp"
+#include "runtime/state/mailbox_front.hpp"
 
 namespace casty::detail {
 
@@ -90,7 +91,7 @@ class census_step : public worker_call {
   }
 
   void visit(const cell& actor) {
-    const std::uint64_t mailbox = actor.mail.size(counted_messages_max);
+    const std::uint64_t mailbox = mailbox_size(actor, counted_messages_max);
     budget_ -= static_cast<std::int64_t>(1 + (mailbox / messages_an_actor));
     if (!census_->visit_(*worker_, actor, mailbox) || actor.rare == nullptr) {
       return;

@@ -25,7 +25,7 @@ void worker::run_local(const std::atomic<std::int64_t>& deadline, bool runs_turn
   const std::int64_t began = now;
   do {
     store(stats.busy_since, now);
-    store(turn_is_over_, false);
+    reset_interruption();
     if (now >= stats.check_at) {
       run_checks(0);
     }

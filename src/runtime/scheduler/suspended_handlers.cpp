@@ -6,6 +6,7 @@
 
 #include "runtime/messaging/ask.hpp"
 #include "runtime/services/system_services.hpp"
+#include "runtime/state/mailbox_front.hpp"
 
 namespace casty::detail {
 
@@ -34,7 +35,7 @@ std::uint64_t messages_of_sleepers(worker& worker, duration deadline) noexcept {
       const cell* actor = block->head.actor;
       if (is_sleep(block) && block->timer.due > deadline.count() &&
           actor->rare->unstashed.empty()) {
-        messages += actor->mail.size() + (actor->rare->waiting.message == nullptr ? 0 : 1);
+        messages += mailbox_size(*actor) + (actor->rare->waiting.message == nullptr ? 0 : 1);
       }
     });
   }

@@ -104,7 +104,7 @@ void worker::run() noexcept {
       run_checks(turns != 0 ? spent : 0);
     }
     if (is_turn_over()) {
-      store(turn_is_over_, false);
+      reset_interruption();
     }
     if (has_peers) {
       pacing.before_drain(spent);
@@ -154,7 +154,7 @@ bool worker::advance() noexcept {
   const trace_switch untraced;  // the trace of the caller is not that of the actors
   worker* const outer_worker = current_worker;
   set_current(this);
-  store(turn_is_over_, false);
+  reset_interruption();
   now = system.now().count();
   ask_timeouts.begin_spans(now);
   bool worked = !inbox->empty();

@@ -166,6 +166,12 @@ struct foreign_waits_deleter {
   void operator()(foreign_waits* waits) const noexcept;
 };
 
+// The messages that go before the rest of a mailbox; see mailbox_front.hpp.
+struct mailbox_front;
+struct mailbox_front_deleter {
+  void operator()(mailbox_front* front) const noexcept;
+};
+
 struct actor_key_hash {
   std::size_t operator()(const actor_key& key) const noexcept {
     return (reinterpret_cast<std::size_t>(key.actor) >> 3) ^
@@ -329,6 +335,8 @@ struct rare_data {
   std::unique_ptr<actor_traces> traces;
   std::shared_ptr<ask_queue> asks;  // of an entity with `wait_max`, from its first ask on
   std::unique_ptr<foreign_waits, foreign_waits_deleter> foreign;  // null until the first one
+  std::unique_ptr<mailbox_front, mailbox_front_deleter> front;    // null until it is needed
+  std::uint32_t stash_size = 0;
   bool leaks_state = false;  // see foreign_stop.hpp
 };
 

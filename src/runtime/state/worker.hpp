@@ -93,11 +93,15 @@ struct worker {
   // Ends the current turn after its current message. False if the turn was to end already. Any
   // thread may call this.
   bool interrupt_turn() noexcept {
-    const bool is_first = !__atomic_exchange_n(&turn_is_over_, true, __ATOMIC_RELAXED);
+    const bool is_first = !__atomic_exchange_n(&turn_is_over_, true, __ATOMIC_RELEASE);
     if (!is_first && inbox->asleep.load(std::memory_order_relaxed) == 0) {
       store(has_long_turns_, true);
     }
     return is_first;
+  }
+  // The same for the worker's own thread, and for a turn that need not be long.
+  void end_turn_early() noexcept {
+    (void)__atomic_exchange_n(&turn_is_over_, true, __ATOMIC_RELAXED);
   }
   // True if a message takes longer than a turn may take, or if the next one probably will. Any
   // thread may call this.
@@ -230,6 +234,10 @@ struct worker {
 
   void drain_inbox() noexcept;
   [[nodiscard]] bool is_turn_over() const noexcept { return load(turn_is_over_); }
+  // Acquire: the next `drain_inbox` finds the message whose sender has interrupted the turn.
+  void reset_interruption() noexcept {
+    (void)__atomic_exchange_n(&turn_is_over_, false, __ATOMIC_ACQUIRE);
+  }
   void yield_to_others(cell* interrupted) noexcept;
   void handle_system_message(envelope* message) noexcept;
   void handle_actor_message(cell* actor, envelope* message) noexcept;

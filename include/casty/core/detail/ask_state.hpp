@@ -48,6 +48,7 @@ struct pipe {
   envelope* holder = nullptr;  // points to this pipe: the head of the ask, or a `piped_end`
   pipe* next = nullptr;        // next pipe of the same actor
   pipe** link = nullptr;       // the pointer in that list which points to this pipe
+  bool is_urgent = false;      // the type of its message is urgent
 };
 
 // Threads: the reply and `failure` belong to the thread that has won the right to reply, later to

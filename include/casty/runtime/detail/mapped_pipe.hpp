@@ -46,7 +46,9 @@ bool cancel_pipe(cell* actor, std::string_view key) noexcept;
 
 template <class Protocol, class Reply, class Mapper>
 struct mapped_pipe : pipe {
-  explicit mapped_pipe(Mapper map) : pipe{&make_message, &destroy_pipe}, mapper(std::move(map)) {}
+  explicit mapped_pipe(Mapper map) : pipe{&make_message, &destroy_pipe}, mapper(std::move(map)) {
+    is_urgent = marked_urgent<std::remove_cvref_t<std::invoke_result_t<Mapper&, result<Reply>>>>;
+  }
 
   static envelope* make_message(pipe* self, const actor_handle& to, ask_state* block,
                                 const ask_failure& failure) {
