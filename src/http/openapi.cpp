@@ -59,6 +59,8 @@ class schema_writer {
         return R"("type":"string","format":"date-time")";
       case form_kind::date:
         return R"("type":"string","format":"date")";
+      case form_kind::c_string:
+        return R"("type":"string","maxLength":)" + std::to_string(type.node->size);
       case form_kind::bytes:
         return R"("type":"string","contentEncoding":"base64")";
       case form_kind::list:

@@ -92,6 +92,10 @@ form_kind kind_of_container(const form& made) {
   switch (made.node->kind) {
     case schema_kind::list:
       return made.names != nullptr && is_byte ? form_kind::bytes : form_kind::list;
+    case schema_kind::array:
+      return made.names != nullptr && made.names->is_c_string && first.kind == form_kind::character
+                 ? form_kind::c_string
+                 : form_kind::list;
     case schema_kind::map:
       return made.has_unique_keys && first.kind == form_kind::text ? form_kind::object
                                                                    : form_kind::pairs;

@@ -22,10 +22,11 @@ enum class form_kind : std::uint8_t {
   time,  // RFC 3339
   date,
   text,
-  bytes,   // base64
-  list,    // also a set or an array
-  pairs,   // a map
-  object,  // a map with keys of text
+  c_string,  // a built-in array of `char`
+  bytes,     // base64
+  list,      // also a set or an array
+  pairs,     // a map
+  object,    // a map with keys of text
   tuple,
   optional,
   pointer,

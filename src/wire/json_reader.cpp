@@ -33,6 +33,8 @@ namespace {
 // Missing optionals make the bytes longer than their JSON.
 constexpr std::size_t growth_max = 16;
 constexpr std::size_t free_bytes = 4096;
+// The zeros that fill the arrays of `char` in one value. A short text can stand for a long array.
+constexpr std::size_t padding_bytes_max = std::size_t{16} << 20U;
 
 std::string varint_of(std::uint64_t number) {
   std::string bytes;
@@ -108,7 +110,7 @@ class json_reader {
   }
 
   void check(const form& type, std::size_t begin) const {
-    if (bytes_.size() > bytes_max_) {
+    if (bytes_.size() > bytes_max_ + padding_bytes_) {
       throw json_mistake{"too many optional fields are missing; send fewer elements"};
     }
     try {
@@ -131,6 +133,8 @@ class json_reader {
       case form_kind::text:
       case form_kind::bytes:
         return read_text(type);
+      case form_kind::c_string:
+        return read_c_string(type);
       case form_kind::real:
         return read_real(type);
       case form_kind::date:
@@ -176,6 +180,20 @@ class json_reader {
     }
     bytes_ += type.kind == form_kind::character ? "" : varint_of(text->size());
     bytes_ += *text;
+  }
+
+  void read_c_string(const form& type) {
+    const std::string text = from_.text("a string");
+    if (text.size() > type.node->size || text.find('\0') != std::string::npos) {
+      throw json_mistake{"expected at most " + std::to_string(type.node->size) +
+                         " bytes of UTF-8, without U+0000"};
+    }
+    const std::size_t padding = type.node->size - text.size();
+    if (padding > padding_bytes_max - padding_bytes_) {
+      throw json_mistake{"the arrays of char need more than 16 MiB; send fewer elements"};
+    }
+    padding_bytes_ += padding;
+    bytes_.append(text).append(padding, '\0');
   }
 
   void read_real(const form& type) {
@@ -367,6 +385,7 @@ class json_reader {
   json_lexer from_;
   unnamed_values rule_;
   std::size_t bytes_max_;
+  std::size_t padding_bytes_ = 0;
   std::string bytes_;
 };
 

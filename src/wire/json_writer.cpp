@@ -61,6 +61,8 @@ class json_writer {
         return put_text(read_text(1));
       case form_kind::text:
         return put_text(read_text(from_.read_count()));
+      case form_kind::c_string:
+        return write_c_string(type);
       case form_kind::bytes:
         return put_text(base64_of(read_text(from_.read_count())));
       case form_kind::real:
@@ -75,6 +77,15 @@ class json_writer {
       default:
         throw opaque_value();
     }
+  }
+
+  // The bytes after the terminator may be the rest of an earlier text.
+  void write_c_string(const form& type) {
+    if (type.node->size > from_.left()) {
+      from_.throw_bad("an array is longer than the bytes that are left");
+    }
+    const std::string letters = read_text(type.node->size);
+    put_text(std::string_view(letters).substr(0, letters.find('\0')));
   }
 
   template <class Number>

@@ -227,6 +227,53 @@ AGGREGATES = [
           "$T{{${T}Part(n)}}", "a[0].id == b[0].id", REFUSED, has_default=False),
 ]
 
+
+def adapted(name, definition, make, fields, same=""):
+    """An entry that is adapted for Boost.Hana, and a twin without the last of the `fields`."""
+    def listing(names):
+        return f"{definition}BOOST_HANA_ADAPT_STRUCT($T, {', '.join(names)});"
+
+    whole = Entry("Adapted" + name, listing(fields), make, same or same_fields(*fields))
+    return [whole, whole._replace(name="PartlyAdapted" + name, definition=listing(fields[:-1]),
+                                  outcomes=WARNED)]
+
+
+BASE = struct("int id;", head="struct ${T}Base")
+COIN = struct("explicit ${T}Coin(int n) : id(n) {}", "int id;", head="struct ${T}Coin") + struct(
+    "static int to_stored(const ${T}Coin& a) { return a.id; }",
+    "static ${T}Coin from_stored(int n) { return ${T}Coin(n); }",
+    head="template <>\nstruct casty::stored_as<${T}Coin>")
+ADT = ("boost/hana/adapt_adt.hpp",)
+
+ADAPTED = [
+    *adapted("Symbol", struct("char text[3];", "int id;"), "$T{{'\\xFF', 0, 'x'}, n}",
+             ["text", "id"], same_fields("text[0]", "text[2]", "id")),
+    *adapted("Path", struct("int id;", "char text[301];", "bool is_set;"), '$T{n, "/", true}',
+             ["id", "text", "is_set"], same_fields("id", "text[0]", "is_set")),
+    *adapted("Base", BASE + struct("int amount;", head="struct $T : ${T}Base"), "$T{{n}, n + 1}",
+             ["amount", "id"]),
+    *adapted("Class", struct("explicit $T(int n = 0) : id(n), tag(n), is_set(n > 0) {}",
+                             "long id;", "int tag;", "bool is_set;"),
+             "$T(n)", ["id", "tag", "is_set"]),
+    *adapted("Packed", struct("char tag;", "long id;", head="struct [[gnu::packed]] $T"),
+             "$T{'t', n}", ["id", "tag"]),
+    *adapted("Anonymous", struct("__extension__ struct { int x; int y; };"), "$T{{n, n + 1}}",
+             ["x", "y"]),
+    *(each._replace(has_default=False) for each in adapted(
+        "NoDefault", BASE + COIN + struct("${T}Coin x, y;", head="struct $T : ${T}Base"),
+        "$T{{n}, ${T}Coin(n + 1), ${T}Coin(n + 2)}", ["y", "x", "id"],
+        same_fields("id", "x.id", "y.id"))),
+    with_id("AdaptedAccessor", headers=ADT,
+            after="BOOST_HANA_ADAPT_ADT($T, (id, [](auto& a) -> auto& { return a.id; }));"),
+    with_id("AdaptedGetter", headers=ADT, outcomes=REFUSED,
+            after="BOOST_HANA_ADAPT_ADT($T, (id, [](const $T& a) { return a.id; }));"),
+    with_id("AdaptedTwice", after="BOOST_HANA_ADAPT_STRUCT($T, id, id);", outcomes=WARNED),
+    Entry("AdaptedConstant", struct("const int id = 0;") + "BOOST_HANA_ADAPT_STRUCT($T, id);",
+          "$T{n}", same_fields("id"), REFUSED, is_element=False),
+    Entry("NotAdaptedAnonymous", struct("__extension__ struct { int id; };"), "$T{{n}}",
+          same_fields("id"), REFUSED),
+]
+
 ENUMS = [
     Entry("Scoped", "enum class $T { none };", "$T{n}", key="static_cast<long>(a)"),
     Entry("Fixed", "enum $T : std::uint8_t { ${T}None };", "static_cast<$T>(n)", key="a"),
@@ -284,6 +331,9 @@ STANDARD = [
     unlisted("WideText", "std::wstring", "string", "std::to_wstring(n)"),
     unlisted("NoElements", "std::array<int, 0>", "array", "$T{}", is_element=False),
     unlisted("Bitset", "std::bitset<16>", "bitset", "$T(static_cast<unsigned>(n))"),
+    alias("Complex", "std::complex<double>", "$T(n, 2)", headers=("casty/wire/std_types.hpp",)),
+    alias("LongBitset", "std::bitset<70>", "$T(static_cast<unsigned>(n)) << 60",
+          headers=("casty/wire/std_types.hpp",)),
     unlisted("ForwardList", "std::forward_list<int>", "forward_list", "$T{n, 2}"),
     unlisted("Queue", "std::queue<int>", "queue", "$T(std::deque{n, 2})"),
     unlisted("Stack", "std::stack<int>", "stack", "$T(std::deque{n, 2})"),
@@ -294,4 +344,5 @@ STANDARD = [
              "$T{{1, n}, {1, 0}}"),
 ]
 
-AWKWARD = [*ORDINARY, *number_classes(), *CEREAL, *COMPARATORS, *AGGREGATES, *ENUMS, *STANDARD]
+AWKWARD = [*ORDINARY, *number_classes(), *CEREAL, *COMPARATORS, *AGGREGATES, *ADAPTED, *ENUMS,
+           *STANDARD]

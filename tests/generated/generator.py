@@ -64,7 +64,7 @@ class Generator:
     def struct_with(self, field):
         fields = [self.field(self.neighbor()) for _ in range(self.weighted(FIELD_COUNTS) - 1)]
         fields.insert(self.random.randint(0, len(fields)), field)
-        return Struct(tuple(fields), self.sometimes(0.1, nestings.SUPPORTED_LAYOUTS, PLAIN_LAYOUT))
+        return Struct(tuple(fields), self.sometimes(0.3, nestings.SUPPORTED_LAYOUTS, PLAIN_LAYOUT))
 
     def around(self, subject):
         return self.struct_with(self.field(subject))

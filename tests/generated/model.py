@@ -57,6 +57,7 @@ class Container(NamedTuple):
     needs_default: bool = False
     embeds_element: bool = False  # has a default constructor only if its element has one
     functors: str = ""  # the comparator or hasher, if the element is the key
+    holder: str = ""  # defines the struct that `spelling` names
 
 
 class Wrapped(NamedTuple):
@@ -86,6 +87,7 @@ class Wrapped(NamedTuple):
             and self.element.is_element
             and (self.element.has_default or not self.container.needs_default)
             and bool(self.element.key or not self.container.functors)
+            and (self.element.outcomes == SUPPORTED or not self.container.holder)
         )
 
     def __str__(self):
@@ -112,6 +114,8 @@ class Layout(NamedTuple):
     outcomes: tuple = SUPPORTED
     base_initializer: str = ""
     needs_integers: bool = False
+    is_adapted: bool = False  # its definition passes the `$names` of the fields to Boost.Hana
+    same_base: str = ""
 
 
 PLAIN_FORM = Form("", "$E $f;")
@@ -173,6 +177,8 @@ class Struct(NamedTuple):
             and len(self.unsupported) <= 1
             and all(field.is_valid for field in self.fields)
             and (all(part.is_integer for part in self.parts) or not self.layout.needs_integers)
+            and (all(field.form.outcomes == SUPPORTED for field in self.fields)
+                 or not self.layout.is_adapted)
         )
 
     def __str__(self):

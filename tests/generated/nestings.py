@@ -34,7 +34,21 @@ SAME_ELEMENTS = in_order("$same(each, *other++)")
 SAME_VALUES = in_order("each.first == other->first && $same(each.second, other++->second)")
 SAME_TARGET = "a && b ? $same(*a, *b) : !a && !b"
 
+
+def built_in_array(name, extents, first, second):
+    """An adapted struct around an array of two elements, which have these subscripts."""
+    holder = ("struct ${T}Array { $E all" + extents + "; };\n"
+              "BOOST_HANA_ADAPT_STRUCT(${T}Array, all);")
+    braces = extents.count("[") + 1
+    make = "$T" + "{" * braces + "$make(n), $make(n + 1)" + "}" * braces
+    same = " && ".join(f"$same(a.all{at}, b.all{at})" for at in (first, second))
+    return Container(name, "${T}Array", make, same, needs_default=True, embeds_element=True,
+                     holder=holder)
+
+
 CONTAINERS = [
+    built_in_array("built_in_array", "[2]", "[0]", "[1]"),
+    built_in_array("built_in_matrix", "[1][2]", "[0][0]", "[0][1]"),
     Container("vector", "std::vector<$E>", APPENDED, SAME_ELEMENTS),
     Container("deque", "std::deque<$E>", APPENDED, SAME_ELEMENTS),
     Container("list", "std::list<$E>", APPENDED, SAME_ELEMENTS),
@@ -110,6 +124,21 @@ SUPPORTED_LAYOUTS = [
     Layout("with_functions",
            "struct $T {\n$fields\n  int size() const;\n  template <int> int get() const;\n};"),
 ]
+
+# The inherited fields are listed last, so the other fields keep their positions in diagnostics.
+ADAPTED_LAYOUTS = [
+    Layout("adapted", "struct $T {\n$fields\n};\nBOOST_HANA_ADAPT_STRUCT($T, $names);",
+           is_adapted=True),
+    Layout("adapted_bases", """struct ${T}Tag {};
+struct ${T}Root { long id; };
+struct ${T}Base : ${T}Root { bool is_odd; };
+struct $T : ${T}Tag, ${T}Base {
+$fields
+};
+BOOST_HANA_ADAPT_STRUCT($T, $names, is_odd, id);""", base_initializer="{}, {{n}, n % 2 == 1}",
+           is_adapted=True, same_base="a.id == b.id && a.is_odd == b.is_odd"),
+]
+SUPPORTED_LAYOUTS += ADAPTED_LAYOUTS
 
 UNSUPPORTED_LAYOUTS = [
     Layout("derived", "struct ${T}Base { int id; };\nstruct $T : ${T}Base {\n$fields\n};",

@@ -63,7 +63,7 @@ class Program:
 
     def __init__(self, cases):
         self.cases = cases
-        self.headers = {"cstdio", "cstdlib"}
+        self.headers = {"boost/hana/adapt_struct.hpp", "cstdio", "cstdlib"}
         self.names = {}
         self.definitions = []
         for case in cases:
@@ -105,7 +105,7 @@ class Program:
 
 def pieces_of_wrapped(wrapped, name, element):
     container = wrapped.container
-    definition = f"{container.functors}\nusing $T = {container.spelling};"
+    definition = f"{container.functors}{container.holder}\nusing $T = {container.spelling};"
     templates = (definition, container.make, container.same)
     return [fill(each, T=name, key=wrapped.element.key, **element) for each in templates]
 
@@ -119,8 +119,11 @@ def pieces_of_struct(struct, name, parts):
         values.append(fill(field.form.initializer, **words))
         same = fill(field.form.same, **words)
         comparisons.append(f'if (!({same})) return differs("{name}::field{position}");')
+    if struct.layout.same_base:
+        comparisons.append(f'if (!({struct.layout.same_base})) return differs("a base of {name}");')
+    names = ", ".join(f"field{at + 1}" for at in range(len(parts)))
     return (
-        fill(struct.layout.definition, T=name, fields="\n".join(declarations)),
+        fill(struct.layout.definition, T=name, names=names, fields="\n".join(declarations)),
         f"{name}{{{', '.join(values)}}}",
         "\n".join([*comparisons, "return true;"]),
     )

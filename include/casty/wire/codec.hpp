@@ -227,6 +227,8 @@ template <serializable Type>
     if (stored.version < version_of<Type>) {
       return schema<Type>::upcast(wire::decode_stored<older>(stored, from, has_skipped));
     }
+  } else if constexpr (detail::declares_upcast<Type>) {
+    casty::detail::warn<upcast_is_ignored<Type>>();
   }
   detail::throw_unreadable(stored, label_of<Type>);
 }

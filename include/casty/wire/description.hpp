@@ -150,6 +150,9 @@ constexpr void describe_fields(Sink& to, std::index_sequence<Positions...>,
 
 template <class Type, class... Above, class Sink>
 constexpr void describe(Sink& to) {
+  if constexpr (has_unused_stored_as<Type>) {
+    casty::detail::warn<stored_as_is_ignored<Type>>();
+  }
   if constexpr (portable_number<Type>) {
     to.put(detail::number_name<Type>());
   } else if constexpr (converted<Type>) {
@@ -157,9 +160,6 @@ constexpr void describe(Sink& to) {
   } else if constexpr (std::is_enum_v<Type>) {
     if constexpr (enum_with_functions<Type> && requires { to.template meet<Type>(); }) {
       to.template meet<Type>();
-    }
-    if constexpr (has_stored_as<Type>) {
-      casty::detail::warn<stored_as_is_ignored_for<Type>>();
     }
     to.put("enum<");
     to.put(detail::number_name<std::underlying_type_t<Type>>());

@@ -3,7 +3,11 @@
 /// data. Each names the responsible field.
 #pragma once
 
+#include <type_traits>
+
 #include "casty/core/detail/diagnostic.hpp"
+#include "casty/meta/type_name.hpp"
+#include "casty/wire/schema.hpp"
 
 namespace casty {
 
@@ -17,16 +21,18 @@ template <class Type, class Place, class FieldType>
 struct nested;
 
 /// Takes the place of the field type in an error. The struct has a base class, so its fields cannot
-/// be listed. Make the base a field, or write serialization functions for cereal.
+/// be listed. Adapt the struct for Boost.Hana.
 struct base_class;
-/// Takes the place of the field type in an error. Built-in arrays are not supported; use
-/// `std::array`.
+/// Takes the place of the field type in an error. A struct with a built-in array must be adapted
+/// for Boost.Hana.
 struct built_in_array;
 /// Takes the place of the field type in an error. No reference can refer to a bit field, nor with
 /// g++ to a field of a packed struct.
 struct bit_field_or_packed;
 /// Takes the place of the field type in an error. Use `std::variant`, which knows its alternative.
 struct anonymous_union;
+/// Takes the place of the field type in an error. Adapt the outer struct for Boost.Hana.
+struct anonymous_struct;
 /// Takes the place of the field type in an error. The struct has more than 100 fields, where each
 /// element of a built-in array counts, or a `std::tuple_size` that hides its fields.
 template <class Type>
@@ -37,6 +43,26 @@ struct without_load_function;
 /// Takes the place of the field type in an error. `Type` has `casty_local = true`.
 template <class Type>
 struct marked_as_local;
+
+namespace wire::detail {
+
+// The reason at the end of a path through nested structs.
+template <class FieldType>
+struct innermost : std::type_identity<FieldType> {};
+template <class Type, class Place, class FieldType>
+struct innermost<nested<Type, Place, FieldType>> : innermost<FieldType> {};
+
+template <class FieldType, class... Reasons>
+concept caused_by = (std::is_same_v<typename innermost<FieldType>::type, Reasons> || ...);
+
+// Compares names, because the headers of these types are expensive.
+template <class FieldType, class Type = typename innermost<FieldType>::type>
+concept caused_by_std_type = meta::detail::pretty<Type>().starts_with("std::") &&
+                             (meta::type_name<Type>.starts_with("bitset<") ||
+                              meta::type_name<Type>.starts_with("complex<") ||
+                              meta::type_name<Type>.starts_with("expected<"));
+
+}  // namespace wire::detail
 
 /// Diagnostic for a `Type` that cannot be serialized. The field at this position is, or contains, a
 /// `FieldType` for one of these reasons:
@@ -52,9 +78,44 @@ struct marked_as_local;
 template <class Type, class Place, class FieldType>
 struct cannot_be_serialized : detail::diagnostic {
   static_assert(detail::is_free_of<cannot_be_serialized>,
-                "casty::wire: a field cannot be serialized; change its type, or specialize "
-                "casty::stored_as for that type or for its struct (a template with supported "
-                "fields needs only a name in casty::schema)");
+                "casty::wire: a field cannot be serialized; change its type, specialize "
+                "casty::stored_as for that type, or list a class's members in "
+                "BOOST_HANA_ADAPT_STRUCT (a template also needs a name in casty::schema)");
+};
+
+template <class Type, class Place, class FieldType>
+  requires wire::detail::caused_by<FieldType, base_class, built_in_array, anonymous_struct>
+struct cannot_be_serialized<Type, Place, FieldType> : detail::diagnostic {
+  static_assert(detail::is_free_of<cannot_be_serialized>,
+                "casty::wire: a field cannot be serialized, because its struct has a base class, a "
+                "built-in array or an anonymous struct; list all fields, also inherited ones, in "
+                "BOOST_HANA_ADAPT_STRUCT(Struct, fields...)");
+};
+
+template <class Type, class Place, class FieldType>
+  requires wire::detail::caused_by<FieldType, bit_field_or_packed, anonymous_union>
+struct cannot_be_serialized<Type, Place, FieldType> : detail::diagnostic {
+  static_assert(detail::is_free_of<cannot_be_serialized>,
+                "casty::wire: a field cannot be serialized, because it is a bit field, a union or "
+                "packed; specialize casty::stored_as for its struct, or list the fields of a "
+                "packed struct in BOOST_HANA_ADAPT_STRUCT");
+};
+
+template <class Type, class Place, class FieldType>
+  requires std::is_enum_v<typename wire::detail::innermost<FieldType>::type>
+struct cannot_be_serialized<Type, Place, FieldType> : detail::diagnostic {
+  static_assert(detail::is_free_of<cannot_be_serialized>,
+                "casty::wire: a field cannot be serialized, because its enum has no fixed "
+                "portable type; declare it as `enum Name : int`, or give it a casty::stored_as");
+};
+
+template <class Type, class Place, class FieldType>
+  requires wire::detail::caused_by_std_type<FieldType>
+struct cannot_be_serialized<Type, Place, FieldType> : detail::diagnostic {
+  static_assert(detail::is_free_of<cannot_be_serialized>,
+                "casty::wire: a field cannot be serialized, because its standard type has no "
+                "schema; include casty/wire/std_types.hpp in place of cereal's header for the "
+                "type, or specialize casty::stored_as for it");
 };
 
 template <class Type, class Place, class Local>
@@ -71,7 +132,7 @@ template <class Type, class Place, class FieldType>
 struct field_needs_a_default_constructor : detail::diagnostic {
   static_assert(detail::is_free_of<field_needs_a_default_constructor>,
                 "casty::wire: a field cannot be read, because its type has no default constructor; "
-                "specialize casty::stored_as for that type");
+                "add one, or specialize casty::stored_as for that type");
 };
 
 /// Diagnostic for a field that is a constant or a reference.
@@ -81,6 +142,16 @@ struct field_cannot_be_assigned : detail::diagnostic {
   static_assert(detail::is_free_of<field_cannot_be_assigned>,
                 "casty::wire: a field cannot be read, because it is const or a reference; "
                 "make it a plain value");
+};
+
+/// Diagnostic for an accessor of Boost.Hana that returns a copy or a constant, as a getter does.
+// diagnostic
+template <class Type, class Place, class Result>
+struct accessor_is_read_only : detail::diagnostic {
+  static_assert(detail::is_free_of<accessor_is_read_only>,
+                "casty::wire: a field cannot be read, because its accessor for Boost.Hana returns "
+                "a copy or a constant; write `[](auto& self) -> auto& { ... }`, or specialize "
+                "casty::stored_as for the class");
 };
 
 /// Warning for a container whose comparator or hash function has a state. Only the elements are
@@ -106,7 +177,7 @@ struct only_the_base_is_serialized {
   static constexpr void warning() {}
 };
 
-/// Warning for an aggregate that has more fields than its adaptation for Boost.Hana lists.
+/// Warning for a struct that has more fields than its adaptation for Boost.Hana lists.
 template <class Type, class Place, class Adapted>
 struct field_is_not_adapted {
   template <class...>
@@ -116,10 +187,51 @@ struct field_is_not_adapted {
   static constexpr void warning() {}
 };
 
-/// Warning for a `casty::stored_as` of an enum with a fixed type. Such an enum is always stored as
-/// its number, so that existing data stays readable.
-template <class Enum>
-struct stored_as_is_ignored_for {
+/// Warning for an adaptation whose names cannot identify the fields in a schema or in JSON.
+template <class Type, class Place, class Adapted>
+struct adapted_name_is_ambiguous {
+  template <class...>
+  [[deprecated(
+      "casty::wire: the adaptation for Boost.Hana repeats a name, or has one of /{}<>,=*^ in a "
+      "name; list each field once under a plain name (for a stored type, add a version and an "
+      "upcaster)")]]
+  static constexpr void warning() {}
+};
+
+/// Warning for an `upcast` in `casty::schema` whose parameter type cannot be deduced.
+template <class Type>
+struct upcast_is_ignored {
+  template <class...>
+  [[deprecated(
+      "casty::schema: an upcast that is overloaded, a template or private is never called; keep "
+      "one public function for the previous version, and give that version its own upcast")]]
+  static constexpr void warning() {}
+};
+
+/// Warning for a `casty::stored_as` without effect. It is malformed, or it would change the bytes
+/// that release 0.5 has stored.
+template <class Type>
+struct stored_as_is_ignored {
+  template <class...>
+  [[deprecated(
+      "casty::stored_as: other functions write this type, as they did in release 0.5; add `static "
+      "constexpr bool replaces_functions = true;` to the specialization, unless such data is "
+      "stored")]]
+  static constexpr void warning() {}
+};
+
+template <class Type>
+  requires(!wire::detail::has_stored_as<Type> && !wire::detail::fixed_enum<Type>)
+struct stored_as_is_ignored<Type> {
+  template <class...>
+  [[deprecated(
+      "casty::stored_as: the specialization is ignored; give it the public static functions "
+      "`Stored to_stored(const Type&)` and `Type from_stored(Stored)`, or remove it")]]
+  static constexpr void warning() {}
+};
+
+template <wire::detail::fixed_enum Enum>
+struct stored_as_is_ignored<Enum> {
   template <class...>
   [[deprecated(
       "casty::stored_as: an enum with a fixed type is always stored as its number; remove the "

@@ -18,6 +18,7 @@
 
 #include "casty/core/detail/warning.hpp"  // IWYU pragma: export
 #include "casty/wire/detail/inherited_functions.hpp"
+#include "casty/wire/detail/unlisted_fields.hpp"
 #include "casty/wire/diagnostics.hpp"
 #include "casty/wire/maker.hpp"
 #include "casty/wire/serializable.hpp"
@@ -43,9 +44,10 @@ concept inherits_its_adaptation =
     !only_renames_its_base<Struct>;
 
 template <class Struct>
-concept has_unadapted_field =
-    std::is_aggregate_v<Struct> && (meta::initializer_count<Struct> > member_count<Struct>) &&
-    !meta::has_base_class<Struct>;
+concept has_unadapted_field = adapted_for_hana<Struct> && detail::has_unlisted_field<Struct>();
+template <class Struct>
+concept has_ambiguous_name =
+    adapted_for_hana<Struct> && detail::has_unusable_name<Struct>(adapted_positions<Struct>{});
 
 template <class Type, class Owner, unsigned Position, class... Above>
 consteval auto guess_in();
@@ -76,9 +78,9 @@ template <class Struct, class Owner, unsigned Position, class... Above>
 consteval auto guess_in_struct() {
   if constexpr (inherits_its_adaptation<Struct>) {
     return found_flaw<only_the_base_is_serialized, Owner, Position, Struct>{};
-  } else if constexpr (requires {
-                         requires adapted_for_hana<Struct> && has_unadapted_field<Struct>;
-                       }) {
+  } else if constexpr (has_ambiguous_name<Struct>) {
+    return found_flaw<adapted_name_is_ambiguous, Owner, Position, Struct>{};
+  } else if constexpr (has_unadapted_field<Struct>) {
     return found_flaw<field_is_not_adapted, Owner, Position, Struct>{};
   } else {
     return detail::guess_among<Struct, 1, 1, Above..., Struct>(members<Struct>{});

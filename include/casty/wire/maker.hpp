@@ -79,6 +79,107 @@ template <class Variant, std::size_t... Positions>
   return readers[chosen](from);
 }
 
+// A field that is read before its blank struct exists: see blank_struct.hpp.
+template <std::size_t Position, class Field>
+struct early_field {
+  explicit early_field(input_archive& from)
+    requires(!std::is_array_v<Field>)
+      : value(maker<Field>::make(from)) {}
+  explicit early_field(input_archive& from)
+    requires std::is_array_v<Field>
+      : value() {
+    from(value);
+  }
+
+  Field value;
+};
+
+// Without a default constructor, only a move yields a second object of any type.
+template <std::size_t Position, class Field>
+[[nodiscard]] std::remove_all_extents_t<Field> placeholder_for(early_field<Position, Field>& read) {
+  if constexpr (std::is_default_constructible_v<Field>) {
+    return std::remove_all_extents_t<Field>();
+  } else {
+    Field placeholder(std::move(read.value));
+    read.value = std::move(placeholder);
+    return placeholder;  // NOLINT(bugprone-use-after-move): its value does not matter
+  }
+}
+
+template <class Field>
+void move_field(Field& from, Field& to) {
+  if constexpr (std::is_array_v<Field>) {
+    for (std::size_t at = 0; at < std::extent_v<Field>; ++at) {
+      detail::move_field(from[at], to[at]);
+    }
+  } else {
+    to = std::move(from);
+  }
+}
+
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wmissing-field-initializers"
+#pragma GCC diagnostic ignored "-Wmissing-braces"
+template <class Struct, std::size_t... Positions>
+class early_fields : early_field<Positions, adapted_type<Struct, Positions>>... {
+ public:
+  explicit early_fields([[maybe_unused]] input_archive& from)
+      : early_field<Positions, adapted_type<Struct, Positions>>(from)... {}
+
+  [[nodiscard]] Struct into_struct() {
+    Struct made = blank<Struct>();
+    (move_into<Positions>(made), ...);
+    return made;
+  }
+
+ private:
+  template <std::size_t Position>
+  early_field<Position, adapted_type<Struct, Position>>& at() noexcept {
+    return *this;
+  }
+  template <std::size_t Position>
+  void move_into(Struct& made) {
+    auto& value = at<Position>().value;
+    detail::use_adapted<Position>(made, [&](auto& field) { detail::move_field(value, field); });
+  }
+
+  template <class Class>
+  Class blank() {
+    if constexpr (std::is_default_constructible_v<Class>) {
+      return Class();
+    } else {
+      return blank<Class>(meta::bases<Class>{}, placeholder_positions<Struct, Class>{});
+    }
+  }
+  template <class Class, class... Bases, std::size_t... Own>
+  Class blank(meta::type_list<Bases...> /*bases*/, std::index_sequence<Own...> /*fields*/) {
+    return Class{blank<Bases>()..., detail::placeholder_for(at<Own>())...};
+  }
+};
+#pragma GCC diagnostic pop
+
+template <class Struct, std::size_t... Positions, std::size_t... Further>
+[[nodiscard]] Struct make_adapted(input_archive& from, std::index_sequence<Positions...> /*early*/,
+                                  std::index_sequence<Further...> /*rest*/) {
+  constexpr std::size_t required = sizeof...(Positions);
+  from.enter();
+  const std::uint64_t stored = from.read_fields(member_count<Struct>);
+  if (stored < required) [[unlikely]] {
+    detail::throw_without_default(name_of<Struct>, stored);
+  }
+  const auto start = from.tracker().now();
+  Struct made = early_fields<Struct, Positions...>(from).into_struct();
+  from.tracker().expire(start, lost_by_move<Struct>);
+  std::uint64_t left = stored - required;
+  (detail::use_adapted<required + Further>(made, field_reader{from, left}), ...);
+  if (left != 0) [[unlikely]] {
+    from.skip_fields(struct_key_of<Struct>, member_count<Struct>, stored);
+  }
+  from.tracker().expire(start, lost_by_move<Struct>);
+  from.leave();
+  return made;
+}
+
 template <class Type>
 struct maker {
   static Type make(input_archive& from) {
@@ -103,6 +204,10 @@ struct maker {
       return value;
     } else if constexpr (shape<Type>::keyword == "tuple") {
       return detail::make_tuple<Type>(from, typename shape<Type>::parts{});
+    } else if constexpr (made_from_blank<Type>) {
+      constexpr std::size_t required = required_in_blank<Type>;
+      return detail::make_adapted<Type>(from, std::make_index_sequence<required>{},
+                                        std::make_index_sequence<member_count<Type> - required>{});
     } else {
       constexpr std::size_t required =
           detail::count_required<Type>(std::make_index_sequence<member_count<Type>>{});
@@ -164,6 +269,12 @@ template <converted Type>
   requires std::is_class_v<Type>
 void load(input_archive& archive, Type& value) {
   detail::convert_value(archive, value);
+}
+// For a ref that a constructor or a default member initializer has set.
+template <template <class> class Ref, class Target>
+  requires(detail::is_address<Ref<Target>> && !converted<Ref<Target>>)
+void load(input_archive& archive, Ref<Target>& ref) {
+  ref = detail::maker<Ref<Target>>::make(archive);
 }
 template <detail::lack_default Part>
 void load(input_archive& archive, std::optional<Part>& value) {

@@ -20,6 +20,7 @@
 #include "casty/meta/fields.hpp"
 #include "casty/meta/type_list.hpp"
 #include "casty/wire/bytes.hpp"
+#include "casty/wire/detail/adapted_fields.hpp"
 #include "casty/wire/detail/cereal_functions.hpp"
 #include "casty/wire/detail/shapes.hpp"
 #include "casty/wire/probing.hpp"  // IWYU pragma: export
@@ -107,7 +108,7 @@ constexpr void with_members(Struct& object, const Use& use) {
   using plain = std::remove_cv_t<Struct>;
   if constexpr (adapted_for_hana<plain>) {
     [&]<std::size_t... Positions>(std::index_sequence<Positions...>) {
-      (use(detail::member<Positions>(object)), ...);
+      (detail::use_adapted<Positions>(object, use), ...);
     }(std::make_index_sequence<member_count<plain>>{});
   } else if constexpr (member_count<plain> != 0) {
     meta::detail::binder_of<Struct>::apply(object, use);

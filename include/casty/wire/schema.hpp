@@ -43,7 +43,9 @@ struct schema {};
 /// constructor, except in a `std::array` or a `std::unique_ptr`. `from_stored` may refuse a value
 /// with an exception, but must accept all values that were ever stored.
 template <class Type>
-struct stored_as {};
+struct stored_as {
+  using unspecialized = Type;
+};
 
 namespace wire {
 
@@ -82,6 +84,20 @@ using stored_form =
 }
 
 namespace detail {
+
+template <class Type>
+concept has_unused_stored_as = (__is_class(Type) || __is_enum(Type)) && !converted<Type> &&
+                               !requires { typename stored_as<Type>::unspecialized; };
+
+// The name is ambiguous in this class if the schema declares it, too, in whatever form.
+struct rival_upcast {
+  int upcast;
+};
+template <class Type>
+struct upcast_probe : schema<Type>, rival_upcast {};
+template <class Type>
+concept declares_upcast = requires { schema<Type>::version; } && !__is_final(schema<Type>) &&
+                          !requires { &upcast_probe<Type>::upcast; };
 
 struct declared {
   static constexpr std::size_t length_max = 256;

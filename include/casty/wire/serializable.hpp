@@ -8,6 +8,7 @@
 
 #include "casty/wire/archive.hpp"
 #include "casty/wire/detail/aggregate_flaws.hpp"
+#include "casty/wire/detail/blank_struct.hpp"
 #include "casty/wire/detail/shapes.hpp"
 #include "casty/wire/diagnostics.hpp"  // IWYU pragma: export
 #include "casty/wire/members.hpp"
@@ -96,12 +97,14 @@ consteval auto flaw_of_ref() {
   }
 }
 
+template <class Type>
+concept visible_aggregate = derived_layout<Type> && std::is_aggregate_v<Type>;
+
 // True if a value can be decoded: into a default-constructed object, or from all its fields at
 // once.
 template <class Type>
 inline constexpr bool can_be_made = std::is_default_constructible_v<Type> || is_address<Type> ||
-                                    converted<Type> ||
-                                    (derived_layout<Type> && !adapted_for_hana<Type>);
+                                    converted<Type> || visible_aggregate<Type>;
 template <class Part, class Allocator>
 inline constexpr bool can_be_made<std::vector<Part, Allocator>> = can_be_made<Part>;
 template <class Part>
@@ -124,6 +127,19 @@ inline constexpr bool has_empty_parts<meta::type_list<Parts...>> =
 // These containers make any part that a journal can store.
 template <class Type>
 concept makes_stored_parts = shape<Type>::keyword != "array" && shape<Type>::keyword != "pointer";
+// They also make parts with refs, if they can assign them. Keys are excluded: if two refs
+// became equal at the receiver, an element would be dropped.
+template <class Parts>
+inline constexpr bool are_assignable = false;
+template <class... Parts>
+inline constexpr bool are_assignable<meta::type_list<Parts...>> =
+    (std::is_move_assignable_v<Parts> && ...);
+template <class Type, class... Above>
+concept makes_parts_with_refs =
+    are_assignable<typename shape<Type>::parts> &&
+    (!requires { typename Type::key_type; } ||
+     std::is_same_v<no_flaw, decltype(detail::flaw_of<to_store, typename Type::key_type, Type, 0,
+                                                      Above..., Type>())>);
 // A journal refuses a const field or a reference, because a state is assigned.
 template <class To, class Type>
 concept is_made_for = can_be_made<Type> && (To::takes_addresses || std::is_move_assignable_v<Type>);
@@ -132,6 +148,11 @@ template <class Parts>
 inline constexpr bool has_constant_part = false;
 template <class... Parts>
 inline constexpr bool has_constant_part<meta::type_list<Parts...>> = (holds_constant<Parts> || ...);
+
+template <class Parts>
+inline constexpr bool has_array_part = false;
+template <class... Parts>
+inline constexpr bool has_array_part<meta::type_list<Parts...>> = (std::is_array_v<Parts> || ...);
 
 // The `serialize` of a number of Boost.Multiprecision is for Boost.Serialization. It compiles with
 // cereal only if the program has added a function for `nvp`.
@@ -167,12 +188,41 @@ struct seen_from<Owner, Position, found_flaw<Diagnostic, Inner, Place, Type>> {
                           std::conditional_t<Place == 0, Type, nested<Inner, field<Place>, Type>>>;
 };
 
+template <class Result>
+concept assignable_result = std::is_lvalue_reference_v<Result> &&
+                            !holds_constant<std::remove_reference_t<Result>> &&
+                            !std::is_volatile_v<std::remove_reference_t<Result>>;
+
+template <class To, class Struct, class... Above, std::size_t... Positions>
+consteval auto flaw_of_adapted(std::index_sequence<Positions...> /*all*/) {
+  constexpr unsigned at =
+      first_position<!assignable_result<typename adapted_field<Struct, Positions>::result>...>;
+  if constexpr (To::is_read && at != 0) {
+    using culprit = adapted_field<Struct, at - 1>;
+    using result = typename culprit::result;
+    return std::conditional_t<
+        culprit::is_member,
+        found_flaw<field_cannot_be_assigned, Struct, at, std::remove_reference_t<result>>,
+        found_flaw<accessor_is_read_only, Struct, at, result>>{};
+  } else if constexpr (constexpr auto found =
+                           detail::flaw_of_fields<To, Struct, 1, Above..., Struct>(
+                               members<Struct>{});
+                       !std::is_same_v<decltype(found), const no_flaw> ||
+                       std::is_default_constructible_v<Struct>) {
+    return found;
+  } else if constexpr (made_from_blank<Struct> && is_made_for<To, Struct>) {
+    return no_flaw{};
+  } else {
+    return found_flaw<field_needs_a_default_constructor, Struct, 0, Struct>{};
+  }
+}
+
 template <class To, class Struct, class... Above>
 consteval auto flaw_of_struct() {
   constexpr bool has_default = std::is_default_constructible_v<Struct>;
   constexpr bool takes_constants = !To::is_read || (To::takes_addresses && !has_default);
   if constexpr (adapted_for_hana<Struct>) {
-    return detail::flaw_of_fields<To, Struct, 1, Above..., Struct>(members<Struct>{});
+    return detail::flaw_of_adapted<To, Struct, Above...>(adapted_positions<Struct>{});
   } else if constexpr (constexpr auto found = detail::flaw_of_aggregate<Struct, takes_constants>();
                        !std::is_same_v<decltype(found), const no_flaw>) {
     return found;
@@ -191,6 +241,7 @@ template <class To, class Type, class Owner, unsigned Position, class... Above>
 consteval auto flaw_of_shaped() {
   using parts = typename shape<Type>::parts;
   if constexpr ((counted<Type> && all_take_no_byte<parts>) ||
+                (has_array_part<parts> && shape<Type>::keyword != "array") ||
                 (is_address<Type> && !To::takes_addresses)) {
     return flaw_at<Owner, Position, Type>{};
   } else if constexpr (requires { typename shape<Type>::protocol; }) {
@@ -201,7 +252,8 @@ consteval auto flaw_of_shaped() {
   } else if constexpr (!makes_its_parts<Type> && !has_empty_parts<parts>) {
     using in_store =
         decltype(detail::flaw_of_parts<to_store, Owner, Position, Above..., Type>(parts{}));
-    if constexpr (makes_stored_parts<Type> && std::is_same_v<in_store, no_flaw>) {
+    if constexpr (makes_stored_parts<Type> &&
+                  (std::is_same_v<in_store, no_flaw> || makes_parts_with_refs<Type, Above...>)) {
       return detail::flaw_of_parts<To, Owner, Position, Above..., Type>(parts{});
     } else {
       using of_part = decltype(detail::flaw_of_parts<To, Owner, Position, Above..., Type>(parts{}));
@@ -220,12 +272,16 @@ consteval auto flaw_of() {
   } else if constexpr (marked_local<Type>) {
     return flaw_at<Owner, Position, marked_as_local<Type>>{};
   } else if constexpr (converted<Type>) {
-    return detail::flaw_of<To, stored_form<Type>, Owner, Position, Above...>();
+    if constexpr (std::is_array_v<stored_form<Type>>) {
+      return flaw_at<Owner, Position, stored_form<Type>>{};
+    } else {
+      return detail::flaw_of<To, stored_form<Type>, Owner, Position, Above...>();
+    }
   } else if constexpr (shaped<Type>) {
     return detail::flaw_of_shaped<To, Type, Owner, Position, Above...>();
   } else if constexpr (std::is_pointer_v<Type> || std::is_array_v<Type> || std::is_enum_v<Type>) {
     return flaw_at<Owner, Position, Type>{};
-  } else if constexpr (!std::is_default_constructible_v<Type> && !plain_aggregate<Type>) {
+  } else if constexpr (!std::is_default_constructible_v<Type> && !visible_aggregate<Type>) {
     return found_flaw<field_needs_a_default_constructor, Owner, Position, Type>{};
   } else if constexpr (To::takes_addresses && !has_a_name<Type>) {
     return flaw_at<Owner, Position, Type>{};
@@ -253,15 +309,16 @@ namespace wire {
 /// - numbers (except `long double` and `wchar_t`), enums with a fixed type, and strings
 /// - containers, `std::optional`, `std::variant`, tuples, durations and `std::unique_ptr`
 /// - time points of `std::chrono::system_clock`, and calendar types such as `year_month_day`
-/// - aggregates, and structs adapted for Boost.Hana, of these types
+/// - aggregates of these types
+/// - structs adapted for Boost.Hana, which may also have base classes and built-in arrays
 /// - classes with a `casty::stored_as`, and types with serialization functions for cereal
 template <class Type>
 concept serializable = std::is_same_v<detail::flaw<Type>, detail::no_flaw>;
 
 /// A type that can be sent to another node. In addition to `serializable` types, it may contain
 /// `actor_ref` and `reply_to`, if their messages and replies can be sent. Aggregates that contain
-/// them need no default constructor. They may be elements of `std::vector` and `std::optional`, but
-/// not of other containers.
+/// them need no default constructor. They may be elements of containers, but not keys, and not in
+/// an array or a `std::unique_ptr`.
 template <class Type>
 concept sendable = std::is_same_v<detail::flaw<Type, detail::to_node>, detail::no_flaw>;
 

@@ -1,4 +1,4 @@
-// expect: stored_as_is_ignored_for*Color*always stored as its number
+// expect: stored_as_is_ignored*Color*always stored as its number
 // lines: g++ 31 clang 49
 // flags: -Werror=deprecated-declarations
 #include "casty/wire/codec.hpp"

@@ -13,6 +13,7 @@
 #include "casty/persistence/verdict.hpp"
 #include "casty/runtime/system.hpp"
 #include "casty/sharding/detail/shard_region.hpp"
+#include "casty/wire/detail/reply_member.hpp"
 #include "casty/wire/json.hpp"
 
 namespace casty::detail {
@@ -112,7 +113,7 @@ class typed_route {
  private:
   struct addressed {
     Message operator()(any_reply reply) {
-      meta::field_at<reply_at<Message>>(message) = reply_to<reply_of<Message>>(reply);
+      wire::detail::reply_member(message) = reply_to<reply_of<Message>>(reply);
       return std::move(message);
     }
 

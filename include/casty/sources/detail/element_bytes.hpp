@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <iterator>
 #include <tuple>
 #include <type_traits>
 #include <variant>
@@ -39,7 +40,7 @@ template <class Type>
                        std::is_trivially_default_constructible_v<Type>) {
     return 0;  // it has no ref, and may have fields that cannot be visited, such as bit-fields
   } else if constexpr (wire::detail::counted<Type> || kind == "text" || kind == "array") {
-    using part = typename Type::value_type;
+    using part = std::iter_value_t<Type>;
     if constexpr (requires { value.capacity(); }) {
       bytes = value.capacity() * sizeof(part);
     } else if constexpr (kind != "array") {

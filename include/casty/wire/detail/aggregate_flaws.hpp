@@ -38,38 +38,52 @@ template <class Type>
 concept unnamed_union = __is_union(Type) && (meta::type_name<Type>.starts_with('<') ||
                                              meta::type_name<Type>.starts_with('('));
 
-template <class Note, class Union>
-consteval auto note_union() {
-  if constexpr (!meta::detail::has_note<Note, Union>) {
-    (void)meta::detail::write_type_note<Note, void>{};
+// g++ spells it like the type of `struct { int x; } point;`, but gives it no member functions.
+template <class Type>
+concept nameless_struct = __is_class(Type) &&
+#if defined(__clang__)
+                          requires { sizeof(Type); } && __is_aggregate(Type) &&
+                          meta::type_name<Type>.starts_with("(anonymous");
+#else
+                          !requires(Type& value) { value.~Type(); } &&
+                          meta::type_name<Type>.starts_with('<');
+#endif
+
+template <class Note, class Member>
+consteval auto note_anonymous() {
+  if constexpr (!meta::detail::has_note<Note, Member>) {
+    using kind = std::conditional_t<__is_union(Member), anonymous_union, anonymous_struct>;
+    (void)meta::detail::write_type_note<Note, kind>{};
   }
 }
 template <class Note, class Field>
-concept is_noted_if_union =
-    !unnamed_union<Field> || requires { detail::note_union<Note, Field>(); };
+concept is_noted_if_anonymous = (!unnamed_union<Field> && !nameless_struct<Field>) ||
+                                requires { detail::note_anonymous<Note, Field>(); };
 
-// Initializes every field, and writes the `Note` for an anonymous union. A value that refuses the
-// union would not show it, because clang then initializes the union's first member.
+// Initializes every field, and writes the `Note` for an anonymous union or struct. A value that
+// refuses the union would not show it, because clang then initializes the union's first member.
 template <class Note>
-struct union_finder {
+struct anonymous_finder {
   template <class Field>
-    requires is_noted_if_union<Note, Field>
+    requires is_noted_if_anonymous<Note, Field>
   operator Field() const&& noexcept {
     __builtin_unreachable();
   }
 };
+template <class Aggregate, unsigned Count>
+using anonymous_note = meta::detail::type_note<anonymous_finder<Aggregate>, Count>;
 
-// The position of the first anonymous union among the first `Count` fields, from 1; or 0.
+// The position of the first anonymous member among the first `Count` fields, from 1; or 0.
 template <class Aggregate, class Values, unsigned Count = Values::count, unsigned... Positions>
-consteval unsigned find_union(std::integer_sequence<unsigned, Positions...> /*all*/) {
-  using note = meta::detail::type_note<union_finder<Aggregate>, Count>;
+consteval unsigned find_anonymous(std::integer_sequence<unsigned, Positions...> /*all*/) {
+  using note = anonymous_note<Aggregate, Count>;
   using tried = std::bool_constant<meta::detail::fits_into<
       Aggregate,
       std::conditional_t<(Positions < Count) &&
                              __is_same(typename Values::template at<Positions>, meta::any_value),
-                         union_finder<note>, typename Values::template at<Positions>>...>>;
+                         anonymous_finder<note>, typename Values::template at<Positions>>...>>;
   if constexpr (meta::detail::has_note<note, tried>) {
-    const unsigned earlier = detail::find_union<Aggregate, Values, Count - 1>(
+    const unsigned earlier = detail::find_anonymous<Aggregate, Values, Count - 1>(
         std::integer_sequence<unsigned, Positions...>{});
     return earlier != 0 ? earlier : Count;
   } else {
@@ -114,9 +128,11 @@ consteval auto flaw_of_values() {
                        (Values::count == 0 && !std::is_empty_v<Aggregate>) ||
                        hides_fields<Aggregate, positions>) {
     return flaw_at<Aggregate, 0, unknown_fields_of<Aggregate>>{};
-  } else if constexpr (constexpr unsigned at = detail::find_union<Aggregate, Values>(positions{});
+  } else if constexpr (constexpr unsigned at =
+                           detail::find_anonymous<Aggregate, Values>(positions{});
                        at != 0) {
-    return flaw_at<Aggregate, at, anonymous_union>{};
+    using kind = typename decltype(noted_type(anonymous_note<Aggregate, at>{}))::type;
+    return flaw_at<Aggregate, at, kind>{};
   } else {
     return no_flaw{};
   }
@@ -136,6 +152,8 @@ consteval auto flaw_of_declarations(meta::type_list<Fields...> /*declared*/) {
                       meta::at<meta::type_list<Fields...>, at - 1>>{};
   } else if constexpr (volatile_at != 0 && !TakesConstants) {
     return flaw_at<Aggregate, volatile_at, meta::at<meta::type_list<Fields...>, volatile_at - 1>>{};
+  } else if constexpr ((std::is_array_v<Fields> || ...)) {  // with a single element
+    return flaw_at<Aggregate, first_position<std::is_array_v<Fields>...>, built_in_array>{};
   } else {
     return no_flaw{};
   }

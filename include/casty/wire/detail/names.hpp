@@ -34,6 +34,7 @@ struct type_names {
   /// Of a class with functions for cereal: true for its name, and for its former names.
   bool (*is_called)(std::string_view name);
   bool was_stored_empty;
+  bool is_c_string;  // a built-in array of `char`
 };
 
 // The value is never constructed. Unlike an `extern` variable, it may have a type of an unnamed
@@ -168,6 +169,14 @@ template <derived_layout Struct>
   requires(!std::is_default_constructible_v<Struct> && !adapted_for_hana<Struct>)
 inline constexpr std::size_t required_fields_of<Struct> =
     detail::count_required<Struct>(std::make_index_sequence<member_count<Struct>>{});
+template <derived_layout Struct>
+  requires made_from_blank<Struct>
+inline constexpr std::size_t required_fields_of<Struct> = required_in_blank<Struct>;
+
+template <class Type>
+inline constexpr bool is_c_string = false;
+template <std::size_t Extent>
+inline constexpr bool is_c_string<char[Extent]> = true;
 
 template <class Type>
 inline constexpr bool (*name_test_of)(std::string_view) = nullptr;
@@ -197,7 +206,8 @@ constinit const type_names names_of<Type>::value = {
     required_fields_of<Type>,
     enum_codec_of<Type>,
     name_test_of<Type>,
-    was_stored_empty<Type>};
+    was_stored_empty<Type>,
+    is_c_string<Type>};
 
 /// The names of a stored type, for tools that meet its values in a journal.
 struct named_value {

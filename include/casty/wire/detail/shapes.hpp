@@ -117,6 +117,8 @@ struct shape<std::array<Part, Extent>> {
   static constexpr std::size_t extent = Extent;
   using parts = meta::type_list<Part>;
 };
+template <class Part, std::size_t Extent>
+struct shape<Part[Extent]> : shape<std::array<Part, Extent>> {};
 template <class Number, std::intmax_t Numerator, std::intmax_t Denominator>
 struct shape<std::chrono::duration<Number, std::ratio<Numerator, Denominator>>> {
   static constexpr std::string_view keyword = "duration";
@@ -165,6 +167,8 @@ inline constexpr bool takes_no_byte<std::pair<First, Second>> =
     takes_no_byte<First> && takes_no_byte<Second>;
 template <class Part, std::size_t Extent>
 inline constexpr bool takes_no_byte<std::array<Part, Extent>> = takes_no_byte<Part>;
+template <class Part, std::size_t Extent>
+inline constexpr bool takes_no_byte<Part[Extent]> = takes_no_byte<Part>;
 
 template <class Parts>
 inline constexpr bool all_take_no_byte = false;

@@ -122,6 +122,10 @@ inline constexpr bool has_converted_numbers<std::vector<Number, Allocator>> =
 template <converted Number, std::size_t Extent>
 inline constexpr bool has_converted_numbers<std::array<Number, Extent>> =
     std::is_arithmetic_v<Number>;
+template <class Part, std::size_t Extent>
+  requires std::is_arithmetic_v<std::remove_all_extents_t<Part>>
+inline constexpr bool has_converted_numbers<Part[Extent]> =
+    converted<std::remove_all_extents_t<Part>>;
 
 template <class Type>
 concept owning_pointer =
@@ -136,7 +140,7 @@ inline constexpr bool all_have_default<meta::type_list<Parts...>> =
 // A container whose elements are first read, and then moved into it.
 template <class Type>
 concept moves_tracked_parts =
-    shaped<Type> && may_be_tracked<Type> && !owning_pointer<Type> &&
+    shaped<Type> && !std::is_array_v<Type> && may_be_tracked<Type> && !owning_pointer<Type> &&
     shape<Type>::keyword != "tuple" &&
     (requires { typename Type::key_type; } || !all_have_default<typename shape<Type>::parts>);
 

@@ -24,6 +24,7 @@
 #include "casty/wire/detail/object_tracker.hpp"
 #include "casty/wire/detail/polymorphic.hpp"
 #include "casty/wire/detail/special_types.hpp"
+#include "casty/wire/diagnostics.hpp"
 #include "casty/wire/elements.hpp"
 
 namespace casty {
@@ -35,17 +36,6 @@ struct number_is_not_portable : detail::diagnostic {
   static_assert(detail::is_free_of<number_is_not_portable>,
                 "casty::wire: a serialization function uses a number whose format depends on the "
                 "platform; convert it, or specialize casty::stored_as for it");
-};
-
-/// Warning for a class whose `casty::stored_as` would change the bytes that release 0.5 has stored.
-template <class Type>
-struct stored_as_is_ignored {
-  template <class...>
-  [[deprecated(
-      "casty::stored_as: other functions write this type, as they did in release 0.5; add `static "
-      "constexpr bool replaces_functions = true;` to the specialization, unless such data is "
-      "stored")]]
-  static constexpr void warning() {}
 };
 
 namespace wire::detail {

@@ -1,0 +1,93 @@
+#include "casty/wire/detail/reply_member.hpp"
+
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+#include "support/adapted_types.hpp"
+#include "support/cluster_world.hpp"
+
+namespace reply_member_test {
+
+namespace behaviors = casty::behaviors;
+namespace wire = casty::wire;
+using adapted::Find, adapted::Order, adapted::Place;
+using casty::simulation::address_of;
+using Listener = casty::actor_ref<int>;
+
+struct Notify {
+  std::map<int, Listener> by_number;
+  std::variant<int, Listener> one;
+  std::vector<std::pair<Listener, int>> pairs;
+};
+struct Count {
+  casty::reply_to<int> reply_to = casty::ignored;
+};
+struct Book : casty::protocol<Place, Find, Notify, Count> {};
+struct Unadapted : adapted::Tag, Find {};
+struct Twice : Count, Find {};
+
+static_assert(casty::request<Unadapted> && casty::detail::reply_at<Unadapted> == 1);
+static_assert(!casty::request<Twice>);
+static_assert(wire::detail::replied_by_entity<Find> && !wire::detail::replied_by_entity<Unadapted>);
+static_assert(!wire::sendable<std::set<Listener>> && !wire::sendable<std::map<Listener, int>>);
+static_assert(!wire::serializable<Notify>);
+
+casty::behavior<Book> book() {
+  return behaviors::receive<Book>(
+      [](const Place& m) {
+        wire::detail::reply_member(m).tell(Order{m, {}, "", {m.symbol, ""}});
+        return behaviors::same;
+      },
+      [](const Find& m) {
+        wire::detail::reply_member(m).tell(Order{{{}, m.sequence - m.priority}, {}, "", {}});
+        return behaviors::same;
+      },
+      [](const Notify& m) {
+        m.by_number.at(1).tell(1);
+        std::get<Listener>(m.one).tell(2);
+        m.pairs.at(0).first.tell(3);
+        return behaviors::same;
+      },
+      [](const Count& m) {
+        m.reply_to.tell(4);
+        return behaviors::same;
+      });
+}
+
+TEST_CASE("wire/detail/reply_member: a request with a base or an array reaches another node") {
+  const support::cluster_world world(1);
+  world[1].spawn(book(), "book");
+  const auto remote = world[0].lookup<Book>("/user/book", address_of(1)).get();
+
+  const Order placed =
+      world[0].ask(remote, [](auto reply) { return Place{{{}, 7}, "ACME", reply}; }).get();
+
+  CHECK(placed.sequence == 7);
+  CHECK(placed.notes[0] == "ACME");
+  CHECK(world[0].ask<Find>(remote, 2, 10).get().sequence == 8);
+  CHECK(world[0].ask<Count>(remote).get() == 4);
+}
+
+TEST_CASE("wire/detail/reply_member: refs in a map, a variant and a pair reach another node") {
+  std::vector<int> numbers;
+  support::cluster_world world(1);
+  world[1].spawn(book(), "book");
+  const auto remote = world[0].lookup<Book>("/user/book", address_of(1)).get();
+  const Listener listener = world[0].spawn(behaviors::receive<int>([&numbers](int number) {
+    numbers.push_back(number);
+    return behaviors::same;
+  }));
+
+  remote.tell(Notify{{{1, listener}}, listener, {{listener, 0}}});
+  world.cluster.run_for(casty::duration::seconds(1));
+
+  CHECK(numbers == std::vector{1, 2, 3});
+}
+
+}  // namespace reply_member_test
