@@ -30,10 +30,15 @@ struct Count {
 };
 struct Book : casty::protocol<Place, Find, Notify, Count> {};
 struct Unadapted : adapted::Tag, Find {};
+struct Routed {
+  casty::reply_to<int> sender;
+};
+struct Ping : Routed {};
 struct Twice : Count, Find {};
 
 static_assert(casty::request<Unadapted> && casty::detail::reply_at<Unadapted> == 1);
 static_assert(!casty::request<Twice>);
+static_assert(!casty::detail::implies_same<void, Ping> && !casty::detail::implies_same<int, Ping>);
 static_assert(wire::detail::replied_by_entity<Find> && !wire::detail::replied_by_entity<Unadapted>);
 static_assert(!wire::sendable<std::set<Listener>> && !wire::sendable<std::map<Listener, int>>);
 static_assert(!wire::serializable<Notify>);

@@ -107,6 +107,9 @@ struct Hidden {
   [[maybe_unused]] int numbers_[2];
 };
 
+struct Shared : virtual Right {
+  int own;
+};
 struct Twice {
   int x;
   int y;
@@ -142,6 +145,7 @@ BOOST_HANA_ADAPT_ADT(unlisted::Hidden<true>,
                      (second, [](auto& self) -> auto& { return self.second(); }));
 BOOST_HANA_ADAPT_ADT(unlisted::Hidden<false>,
                      (first, [](auto& self) -> auto& { return self.first(); }));
+BOOST_HANA_ADAPT_STRUCT(unlisted::Shared, right, own);
 BOOST_HANA_ADAPT_STRUCT(unlisted::Twice, x, x);
 BOOST_HANA_ADAPT_STRUCT(::sockaddr_in, sin_family, sin_port, sin_addr, sin_zero);
 BOOST_HANA_ADAPT_STRUCT(std::tm, tm_sec, tm_min, tm_hour, tm_mday, tm_mon, tm_year, tm_wday,
@@ -167,7 +171,7 @@ static_assert(is_checked<OverClass>);
 static_assert(is_checked<Virtual>);
 static_assert(is_checked<Anonymous>);
 static_assert(is_checked<Hidden>);
-static_assert(!wire::proven<Twice>);
+static_assert(wire::proven<Shared> && !wire::proven<Twice>);
 static_assert(
     std::is_same_v<casty::meta::bases<Derived<true>>, casty::meta::type_list<Tag, Left, Right>>);
 

@@ -16,6 +16,19 @@
 #include "casty/wire/detail/reply_member.hpp"
 #include "casty/wire/json.hpp"
 
+namespace casty {
+
+// diagnostic
+/// Diagnostic for an exposed request whose adaptation for Boost.Hana does not list its `reply_to`.
+template <class Request>
+struct reply_to_is_not_adapted : detail::diagnostic {
+  static_assert(detail::is_free_of<reply_to_is_not_adapted>,
+                "casty::http_gateway: the adaptation for Boost.Hana leaves out the request's "
+                "reply_to; add that field to the list");
+};
+
+}  // namespace casty
+
 namespace casty::detail {
 
 /// One field is set.
@@ -70,9 +83,16 @@ struct exposed_part<reply_to<Reply>> {
 template <class... Fields>
 meta::type_list<typename exposed_part<Fields>::type...> exposed_parts(meta::type_list<Fields...>);
 
+// The gateway takes the schema of the reply from the schema of the request.
+template <class Message>
+concept omits_reply = wire::adapted_for_hana<Message> && request<Message> &&
+                      wire::sendable<Message> && !wire::detail::lists_reply<Message>;
+
 template <class Message>
 auto find_route_complaint() {
-  if constexpr (wire::sendable<Message> && wire::derived_layout<Message>) {
+  if constexpr (omits_reply<Message>) {
+    return std::type_identity<reply_to_is_not_adapted<Message>>{};
+  } else if constexpr (wire::sendable<Message> && wire::derived_layout<Message>) {
     return wire::detail::find_json_complaint<Message, decltype(detail::exposed_parts(
                                                           wire::members<Message>{}))>();
   } else {

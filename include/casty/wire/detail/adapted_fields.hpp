@@ -102,11 +102,15 @@ constexpr std::size_t find_offset() {
   return &memory.bytes[first] == address ? first : unknown_offset;
 }
 
+template <class Struct, class Field>
+concept in_virtual_base = !std::is_convertible_v<char Field::owner::*, char Struct::*>;
+
 // Unknown within a virtual base class, and if the accessor is not constexpr.
 template <class Struct, class Field>
 inline constexpr std::size_t offset_of = unknown_offset;
 template <class Struct, class Field>
-  requires(!std::is_abstract_v<Struct> && std::is_lvalue_reference_v<typename Field::result> &&
+  requires(!std::is_abstract_v<Struct> && !in_virtual_base<Struct, Field> &&
+           std::is_lvalue_reference_v<typename Field::result> &&
            requires { typename std::index_sequence<detail::find_offset<Struct, Field>()>; })
 inline constexpr std::size_t offset_of<Struct, Field> = detail::find_offset<Struct, Field>();
 

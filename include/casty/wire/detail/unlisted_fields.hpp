@@ -114,6 +114,7 @@ consteval field_count count_fields() {
 // class.
 template <class Class>
 struct followed {
+  using owner = followed;
   using result = char&;
   static constexpr char* address(followed& object) noexcept { return &object.next; }
 
