@@ -144,7 +144,7 @@ struct Constructed {
   int number;
   Reply reply_to;
 };
-static_assert(!casty::request<InBase> && !casty::request<NestedReply*>);
+static_assert(casty::request<InBase> && !casty::request<NestedReply*>);
 static_assert(!casty::request<Before<Reply>> && !casty::request<Constructed>);
 static_assert(!casty::request<Empty> && !casty::request<Nested>);
 // The reply_to of an ask is a temporary, to which no field may refer.

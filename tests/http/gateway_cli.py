@@ -106,6 +106,21 @@ class Requests(Case):
         self.assertEqual(len(document["paths"]), 7)
         self.assertNotIn("Access-Control-Allow-Origin", api.headers)
 
+    def test_adapted_structs(self):
+        api = self.start("books")
+        place = {"sequence": 7, "symbol": "ACME"}
+        order = {**place, "prices": [[0, 0], [0, 0]], "notes": ["", ""]}
+        self.assertEqual(api.call("/books/a/Place", place, "first"), (200, order))
+        self.assertEqual(api.call("/books/a/Find", {"sequence": 7, "priority": 1}), (200, order))
+        reply = api.call("/books/a/Place", {**place, "symbol": "OTHER"}, "first")
+        self.assert_problem(reply, 422, code="key_reused")
+        reply = api.call("/books/a/Place", {**place, "symbol": "123456789"})
+        self.assert_problem(reply, 400, pointer="/symbol")
+        _, document = api.call("/openapi.json", method="GET")
+        body = document["paths"]["/books/{id}/Place"]["post"]["requestBody"]
+        fields = body["content"]["application/json"]["schema"]["properties"]
+        self.assertEqual(fields["symbol"], {"type": "string", "maxLength": 8})
+
     def test_failures_keep_their_texts_in_the_log(self):
         api = self.start()
         reply = api.call("/accounts/a/Note", {"text": "throw"})

@@ -1,8 +1,9 @@
 // A node or a client with a gateway. It prints the port, and runs until a signal.
 //
-// usage: gateway_node CONFIG [client] [text] [token=FILE] [host=HOST] [connections=N]
+// usage: gateway_node CONFIG [client] [text] [books] [token=FILE] [host=HOST] [connections=N]
 #include "casty/http/gateway.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <exception>
@@ -15,6 +16,7 @@
 #include "casty/cluster.hpp"
 #include "casty/config/load.hpp"
 #include "casty/persistence.hpp"
+#include "support/adapted_types.hpp"
 #include "support/json_types.hpp"
 
 namespace gateway_test {
@@ -77,6 +79,24 @@ casty::entity_behavior<Account> account() {
       }));
 }
 
+struct Book : casty::protocol<adapted::Place, adapted::Find> {};
+constexpr casty::entity_type<Book> books("books");
+
+// Its requests, reply, event and state are adapted for Boost.Hana.
+casty::entity_behavior<Book> book() {
+  using adapted::Order;
+  const auto place = [](casty::entity_context<Book, Order>& ctx, const adapted::Place& m) {
+    Order placed = {};
+    placed.sequence = m.sequence;
+    std::ranges::copy(m.symbol, placed.symbol);
+    ctx.persist(placed);
+    return placed;
+  };
+  const auto find = [](const Order& last, const adapted::Find& /*m*/) { return last; };
+  return behaviors::entity(Order{}, casty::on_event<Order>([](const Order& e) { return e; }),
+                           casty::on_command<Book>(place, find));
+}
+
 casty::behavior<Wait> waiter(const std::string& /*id*/) {
   return behaviors::receive<Wait>(
       [](casty::actor_context<Wait>& ctx, Wait m) -> casty::task<casty::behavior<Wait>> {
@@ -109,6 +129,9 @@ int serve(casty::actor_system& system, const casty::sharded_ref<Wait>& waiters,
   api.expose<Deposit, GetId, Quote, Note, Repeat>(accounts);
   api.expose<Withdraw>(accounts, {.requires_key = true});
   api.expose<Wait>(waiters, {.is_event_sourced = false, .deadline = 3s});
+  if (given.contains("books")) {
+    api.expose<adapted::Place, adapted::Find>(books);
+  }
   require_refusal(casty::errc::name_taken, [&] { api.expose<Hidden, Deposit>(accounts); });
   require_refusal(casty::errc::bad_argument,
                   [&] { api.expose<Hidden>(accounts, {.is_event_sourced = false}); });
@@ -130,6 +153,9 @@ int run(const std::vector<std::string>& words) {
   }
   casty::clustered_actor_system node(casty::cluster_options_of(config));
   node.host(accounts, account(), {.num_shards = 6});
+  if (given.contains("books")) {
+    node.host(books, book(), {.num_shards = 1});
+  }
   return serve(node, node.spawn(behaviors::sharded(waiter, {.num_shards = 3}), "waiters"), given);
 }
 

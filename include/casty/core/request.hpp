@@ -9,6 +9,7 @@
 #include "casty/core/field_numbers.hpp"
 #include "casty/core/reply_to.hpp"
 #include "casty/meta/argument_pack.hpp"
+#include "casty/meta/bases.hpp"
 #include "casty/meta/initializers.hpp"
 
 namespace casty {
@@ -20,7 +21,7 @@ template <class Message>
 struct fields_before_reply_to_are_missing : detail::diagnostic {
   static_assert(detail::is_free_of<fields_before_reply_to_are_missing>,
                 "casty::ask: the request has more fields before its reply_to than the ask has "
-                "arguments; pass a value for each of them");
+                "arguments; pass a value for each of them, or use a lambda if one is an array");
 };
 
 // diagnostic
@@ -130,20 +131,48 @@ template <class Message>
 inline constexpr reply_place reply_in<Message> = detail::find_reply<Message>(
     std::make_integer_sequence<unsigned, meta::initializer_count<Message>>{});
 
+// The class that declares the reply_to: the message itself, or else one of its bases. The braces
+// around that base are elided, so its fields count among the initializers of the message.
 template <class Message>
-inline constexpr unsigned reply_at = reply_in<Message>.position;
+struct reply_owner {
+  using type = Message;
+  static constexpr reply_place place = reply_in<Message>;
+};
+template <class Bases>
+struct inherited_reply;
+template <class... Bases>
+struct inherited_reply<meta::type_list<Bases...>> {
+  static constexpr unsigned first =
+      meta::first_true<(reply_owner<Bases>::place.count != 0)...>() % sizeof...(Bases);
+  using base = reply_owner<meta::at<meta::type_list<Bases...>, first>>;
+  using type = typename base::type;
+  static constexpr reply_place place{(reply_owner<Bases>::place.count + ...),
+                                     first + base::place.position};
+};
+template <class Message>
+  requires(reply_in<Message>.count == 0 && std::is_aggregate_v<Message> &&
+           !__is_trivially_copyable(Message) && !has_uncountable_fields<Message> &&
+           meta::bases<Message>::size != 0)
+struct reply_owner<Message> : inherited_reply<meta::bases<Message>> {};
+
+template <class Message>
+inline constexpr unsigned reply_at = reply_owner<Message>::place.position;
+
+template <class Owner>
+concept takes_reply_value = meta::detail::takes_at<Owner, reply_value<Owner>, reply_at<Owner>>;
 
 }  // namespace detail
 
-/// True if `Message` is an aggregate with exactly one `reply_to` field, at any position.
+/// True if `Message` is an aggregate with exactly one `reply_to` field, at any position. A message
+/// without such a field may inherit it from an aggregate.
 template <class Message>
-concept request =
-    detail::reply_in<Message>.count == 1 &&
-    meta::detail::takes_at<Message, detail::reply_value<Message>, detail::reply_at<Message>>;
+concept request = detail::reply_owner<Message>::place.count == 1 &&
+                  detail::takes_reply_value<typename detail::reply_owner<Message>::type>;
 
 /// The type of the reply to a request.
 template <request Message>
-using reply_of = typename decltype(noted_reply(detail::reply_note<Message>{}))::type;
+using reply_of = typename decltype(noted_reply(
+    detail::reply_note<typename detail::reply_owner<Message>::type>{}))::type;
 
 namespace detail {
 

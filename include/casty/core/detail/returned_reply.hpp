@@ -16,8 +16,8 @@ template <class Message>
 concept names_reply_to = is_reply_to<std::remove_cv_t<decltype(Message::reply_to)>>;
 
 template <class Message>
-concept expects_reply =
-    !__is_trivially_copyable(Message) && (names_reply_to<Message> || reply_in<Message>.count > 0);
+concept expects_reply = !__is_trivially_copyable(Message) &&
+                        (names_reply_to<Message> || reply_owner<Message>::place.count > 0);
 
 template <class Reply>
 std::type_identity<Reply> reply_type_in(const reply_to<Reply>&);
@@ -69,7 +69,7 @@ inline constexpr unsigned bound_fields_max = 12;
 template <class Message, unsigned... Positions>
 consteval bool can_bind(std::integer_sequence<unsigned, Positions...> /*initializers*/) {
   // Parentheses do not spread their values over a built-in array.
-  return sizeof...(Positions) <= bound_fields_max &&
+  return sizeof...(Positions) <= bound_fields_max && reply_in<Message>.count != 0 &&
          !meta::detail::refuses_at<Message, field_value<Message>, 0> &&
          __is_constructible(Message, meta::detail::initializer_at<Message, Positions>...);
 }

@@ -21,6 +21,7 @@
 #include "casty/persistence/effect.hpp"
 #include "casty/persistence/journal.hpp"
 #include "casty/runtime/context.hpp"
+#include "casty/wire/detail/reply_member.hpp"
 
 namespace casty::detail {
 
@@ -28,10 +29,10 @@ namespace casty::detail {
 template <class Message>
 [[nodiscard]] constexpr decltype(command_handler::ask_of) ask_finder() noexcept {
   if constexpr (request<Message>) {
-    if constexpr (wire::derived_layout<Message> && !wire::detail::has_odd_shape<Message>) {
+    if constexpr (wire::derived_layout<Message> && wire::detail::has_reply_member<Message>) {
       return [](const void* message) {
         return reply_access::ask_of(
-            meta::field_at<reply_at<Message>>(*static_cast<const Message*>(message)));
+            wire::detail::reply_member(*static_cast<const Message*>(message)));
       };
     }
   }

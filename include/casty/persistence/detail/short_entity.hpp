@@ -11,6 +11,7 @@
 #include "casty/persistence/detail/entity_kind.hpp"
 #include "casty/persistence/detail/entity_shell.hpp"
 #include "casty/persistence/detail/short_rules.hpp"
+#include "casty/wire/detail/reply_member.hpp"
 
 namespace casty::detail {
 
@@ -71,10 +72,10 @@ class short_entity final
   template <class Message>
   [[nodiscard]] static constexpr command_handler handler_of() noexcept {
     command_handler made{&decide<Message>, nullptr, true, nullptr, meta::type_name<Message>};
-    if constexpr (request<Message>) {
+    if constexpr (wire::detail::replied_by_entity<Message>) {
       made.ask_of = [](const void* message) {
         return reply_access::ask_of(
-            meta::field_at<reply_at<Message>>(*static_cast<const Message*>(message)));
+            wire::detail::reply_member(*static_cast<const Message*>(message)));
       };
     }
     return made;
@@ -98,13 +99,14 @@ class short_entity final
       if (detail::end_call(base, message.key)) {
         self.call(ctx, message);
       }
-    } else if constexpr (!request<Message>) {
+    } else if constexpr (!wire::detail::replied_by_entity<Message>) {
       self.call(ctx, message);
     } else {
       using reply_type = reply_of<Message>;
       // The message is bound as a constant, so that it may have bit fields.
-      const auto& field = meta::field_at<reply_at<Message>>(std::as_const(message));
-      using declared = meta::at<meta::fields<Message>, reply_at<Message>>;
+      const auto& field = wire::detail::reply_member(std::as_const(message));
+      using declared = std::conditional_t<wire::detail::has_constant_reply<Message>,
+                                          const reply_to<reply_type>, reply_to<reply_type>>;
       const taken_reply<reply_type> asker(const_cast<declared&>(field));
       if constexpr (std::is_void_v<typename rules::template form<Message>::result>) {
         self.call(ctx, message);

@@ -8,6 +8,7 @@
 #include "casty/meta/copyable.hpp"
 #include "casty/persistence/entity_context.hpp"
 #include "casty/persistence/event_sourcing.hpp"
+#include "casty/wire/detail/reply_member.hpp"
 
 namespace casty {
 
@@ -82,15 +83,14 @@ template <class Request>
 struct entity_cannot_reach_the_reply_to_of : detail::diagnostic {
   static_assert(detail::is_free_of<entity_cannot_reach_the_reply_to_of>,
                 "casty::behaviors::entity: a base class, array or anonymous union hides "
-                "the request's reply_to; move it into a struct, and make that struct a field");
+                "the request's reply_to; list all fields in BOOST_HANA_ADAPT_STRUCT");
 };
 
 namespace detail {
 
 template <class Message>
 concept hides_its_reply_to =
-    request<Message> &&
-    !std::is_same_v<decltype(wire::detail::flaw_of_shape<Message>()), wire::detail::no_flaw>;
+    wire::detail::replied_by_entity<Message> && !wire::detail::has_reply_member<Message>;
 
 // Tags, as in entity_handlers.hpp. The functions below check the results.
 template <class State>
@@ -196,8 +196,8 @@ struct short_rules<State, Events, Commands, meta::type_list<Handlers...>> {
   template <class Message, class Calls>
   static consteval auto check_message() {
     using returned = std::remove_cvref_t<typename form<Message>::result>;
-    using wanted =
-        std::conditional_t<request<Message>, typename reply_or_none<Message>::type, void>;
+    using wanted = std::conditional_t<wire::detail::replied_by_entity<Message>,
+                                      typename reply_or_none<Message>::type, void>;
     if constexpr (is_watch<Message>) {
       return check_watch<typename watch_traits<Message>::request>();
     } else if constexpr (hides_its_reply_to<Message>) {

@@ -10,6 +10,7 @@
 #include "casty/persistence/detail/stored_message.hpp"
 #include "casty/remote/detail/protocol_descriptor.hpp"
 #include "casty/sharding/detail/entity_ask.hpp"
+#include "casty/wire/detail/reply_member.hpp"
 
 namespace casty::detail {
 
@@ -35,8 +36,8 @@ constexpr bool reads_default() {
 }
 template <class Message, unsigned Position>
 concept lacks_default =
-    std::is_aggregate_v<Message> && !wire::detail::has_odd_shape<Message> &&
-    wire::derived_layout<Message> && (Position < meta::initializer_count<Message>) &&
+    std::is_aggregate_v<Message> && wire::derived_layout<Message> &&
+    wire::detail::has_bindable_fields<Message> && (Position < meta::initializer_count<Message>) &&
     std::is_scalar_v<meta::at<meta::fields<Message>, Position>> &&
     requires { typename std::bool_constant<detail::can_be_constant<Message>()>; } &&
     !requires { typename std::bool_constant<detail::reads_default<Message, Position>()>; };

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <iterator>
 #include <string_view>
 #include <tuple>
 #include <type_traits>
@@ -12,10 +13,9 @@
 
 namespace casty::detail {
 
-/// Whether `meta::field_at` reaches the fields of a type.
+/// Whether `wire::detail::with_members` reaches the fields of a type.
 template <class Type>
-concept has_plain_fields =
-    wire::detail::plain_aggregate<Type> && !wire::detail::has_odd_shape<Type>;
+concept has_plain_fields = wire::derived_layout<Type> && !wire::detail::has_odd_shape<Type>;
 
 /// It follows the standard containers, optional values, variants, tuples and plain structs. It does
 /// not follow pointers, or classes whose shape `wire` does not know, even if they look like
@@ -30,8 +30,8 @@ template <class Value>
   if constexpr (std::is_trivially_destructible_v<Value>) {
     return 0;
   } else if constexpr (wire::detail::counted<Value> || kind == "text" || kind == "array") {
-    using element = typename Value::value_type;
-    bytes = kind == "array" ? 0 : value.size() * sizeof(element);
+    using element = std::iter_value_t<Value>;
+    bytes = kind == "array" ? 0 : std::size(value) * sizeof(element);
     if constexpr (!std::is_trivially_destructible_v<element>) {
       for (const element& each : value) {
         bytes += detail::heap_bytes(each);
@@ -39,7 +39,7 @@ template <class Value>
     }
   } else if constexpr (kind == "optional") {
     bytes = value.has_value() ? detail::heap_bytes(*value) : 0;
-  } else if constexpr (kind == "variant") {
+  } else if constexpr (kind == "variant" && requires { value.index(); }) {
     if (!value.valueless_by_exception()) {
       std::visit(add, value);
     }

@@ -8,9 +8,9 @@
 
 #include "casty/core/request.hpp"
 #include "casty/meta/copyable.hpp"
-#include "casty/meta/fields.hpp"
 #include "casty/persistence/detail/request_records.hpp"
 #include "casty/wire/codec.hpp"
+#include "casty/wire/detail/reply_member.hpp"
 
 namespace casty::detail {
 
@@ -23,17 +23,19 @@ template <class Message>
 inline constexpr bool can_be_repeated = false;
 template <request Message>
 inline constexpr bool can_be_repeated<Message> =
-    can_be_copied<Message> && wire::detail::storable<reply_of<Message>>;
+    can_be_copied<Message> && wire::detail::has_reply_member<Message> &&
+    wire::detail::storable<reply_of<Message>>;
 
 /// True if a shard can find the ask of a message.
 template <class Message>
 inline constexpr bool has_visible_ask = false;
 template <request Message>
-inline constexpr bool has_visible_ask<Message> = wire::derived_layout<Message>;
+inline constexpr bool has_visible_ask<Message> =
+    wire::derived_layout<Message> && wire::detail::has_reply_member<Message>;
 
 template <class Message>
 [[nodiscard]] auto& reply_field(Message& request) noexcept {
-  return meta::field_at<reply_at<std::remove_const_t<Message>>>(request);
+  return wire::detail::reply_member(request);
 }
 
 template <class Message>
