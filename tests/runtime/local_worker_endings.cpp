@@ -4,6 +4,7 @@
 #include <chrono>
 #include <csignal>
 #include <functional>
+#include <latch>
 #include <memory>
 #include <thread>
 
@@ -32,6 +33,14 @@ struct Ending {
   casty::actor_ref<View> start(const casty::local_worker_options& options) {
     gui = std::make_unique<casty::local_worker>(*system, options);
     return system->spawn(view_noting_end(ended), {}, {.on = gui.get()});
+  }
+  void use_one_worker(casty::duration deadline) {
+    system = std::make_unique<casty::actor_system>(casty::system_options{
+        .workers = 1, .log = casty::log_level::off, .shutdown_deadline = deadline});
+  }
+  // As if the loop had left its work undone since the machine has started.
+  void backdate_work() const {
+    pool_of(*casty::detail::services_of(*system)).locals->workers().at(0)->inbox->due_at = 0;
   }
   // With a child on a shared worker, whose child is on the local worker again.
   casty::actor_ref<View> start_family() {
@@ -100,7 +109,7 @@ TEST_CASE_FIXTURE(Ending, "runtime/local_worker: a termination leaves actors to 
   start(loop.options()).tell(counting(count));
 
   std::thread([&] {
-    CHECK_FALSE(system->terminate(1h));
+    CHECK_FALSE(system->terminate(10ms));
     system.reset();
   }).join();
 
@@ -143,12 +152,82 @@ TEST_CASE_FIXTURE(Ending, "runtime/local_worker: the actors of an ended thread s
 }
 
 TEST_CASE_FIXTURE(Ending, "runtime/local_worker: the destructor takes over from a stalled loop") {
+  use_one_worker(0s);
   start_family();
 
   std::thread([&] {
     gui.reset();
     CHECK(ended == std::this_thread::get_id());
   }).join();
+  CHECK(system->terminate(1h));
+}
+
+TEST_CASE_FIXTURE(Ending, "runtime/local_worker: an ending waits for a loop that is only busy") {
+  start(loop.options()).tell(counting(count));
+  const std::function<void()> posted = loop.take();
+  backdate_work();
+  bool terminates = false;
+  SUBCASE("destructor") {}
+  SUBCASE("termination") { terminates = true; }
+
+  std::thread ending([&] { terminates ? (void)system->terminate(1h) : gui.reset(); });
+  std::thread([&] { CHECK_FALSE(system->drain(20ms)); }).join();
+  posted();
+  loop.run_until([&] { return ended != std::thread::id(); });
+  ending.join();
+
+  CHECK(ended == own);
+  CHECK((count == 1 || !terminates));
+}
+
+TEST_CASE_FIXTURE(Ending, "runtime/local_worker: a handler beside its children may destroy it") {
+  use_one_worker(1h);
+  start_family();
+
+  system->spawn(view()).tell(Call{[&](Context&) {
+    gui.reset();
+    loop.post([&] { ++count; });
+  }});
+  loop.run_until([&] { return count == 1; });
+
+  CHECK(ended == own);
+}
+
+TEST_CASE_FIXTURE(Ending, "runtime/local_worker: a callback on the timer thread may destroy it") {
+  start(loop.options());
+  loop.take()();
+  const auto destroy = [&] {
+    gui.reset();
+    loop.post([&] { ++count; });
+  };
+  const casty::local_worker other(*system, {.wake = destroy, .bind_on_first_run = true});
+
+  system->spawn(view(), {}, {.on = &other});
+  loop.run_until([&] { return count == 1; });
+
+  CHECK(ended == own);
+}
+
+TEST_CASE_FIXTURE(Ending, "runtime/local_worker: a blocked child delays no wake, only the end") {
+  use_one_worker(0s);
+  std::latch has_begun(1);
+  std::latch may_end(1);
+  const auto actor = start(loop.options());
+  const casty::spawn_options shared{.dispatcher = casty::dispatcher::shared};
+  system->ask<Spawn>(actor, shared).get().tell(Call{[&](Context&) {
+    has_begun.count_down();
+    may_end.wait();
+  }});
+  has_begun.wait();
+  actor.tell(Call{[&](Context& ctx) { ctx.timers().once("soon", counting(count), 1ms); }});
+  loop.run_until([&] { return count == 1; });
+
+  gui.reset();
+  CHECK(ended == std::thread::id());
+  may_end.count_down();
+
+  CHECK(system->terminate(1h));
+  CHECK(ended != std::thread::id());
 }
 
 TEST_CASE_FIXTURE(Ending, "runtime/local_worker: no handler follows one that destroys the worker") {

@@ -88,7 +88,9 @@ class local_worker {
   /// of the worker's own handlers destroys it, the actors stop when that handler has returned.
   ///
   /// On another thread, the destructor waits for the worker's thread to stop the actors. It stops
-  /// them itself if that thread has ended, or has not run the worker for a second.
+  /// them itself if that thread has ended, or has not run the worker within the system's
+  /// `shutdown_deadline`. A handler on another thread does not wait for actors that have children
+  /// on other workers, because these children may need its thread.
   ~local_worker();
 
   local_worker(const local_worker&) = delete;

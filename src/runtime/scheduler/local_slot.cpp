@@ -13,8 +13,8 @@ namespace casty::detail {
 
 namespace {
 
-// A loop that leaves work undone for this long is assumed to have ended.
-constexpr duration neglect_timeout = duration::seconds(1);
+// Even with a shorter `shutdown_deadline`, a loop gets time to stop its actors on their own thread.
+constexpr duration stop_timeout_min = duration::seconds(2);
 // The budget of the runs that casty starts itself, as long as a turn on a shared worker.
 constexpr duration served_budget = duration::milliseconds(1);
 constexpr duration wake_retry_interval = duration::milliseconds(100);
@@ -34,15 +34,6 @@ void log_unlocked(std::unique_lock<std::mutex>& lock, worker_inbox& inbox, log_l
 }
 
 }  // namespace
-
-void refuse_system_thread() {
-  const worker* const current = worker::current();
-  if (worker::is_worker_thread() && (current == nullptr || current->use != worker_use::local)) {
-    throw error(errc::would_block,
-                "a local_worker cannot use a thread of an actor system; post the call to your "
-                "event loop");
-  }
-}
 
 local_slot::local_slot(worker& served, worker_inbox& timekeeper) noexcept
     : inbox_(*served.inbox),
@@ -67,7 +58,7 @@ bool local_slot::open(std::uint64_t id, std::shared_ptr<local_wake> wake_call, b
     bind_caller();
   }
   tenant_.wake = std::move(wake_call);
-  tenant_.stop_timeout = std::max(stop_timeout, neglect_timeout + neglect_timeout);
+  tenant_.stop_timeout = std::max(stop_timeout, stop_timeout_min);
   id_ = id;
   return true;
 }
@@ -87,7 +78,7 @@ bool local_slot::has_actors() const noexcept {
 }
 
 bool local_slot::has_work() const noexcept {
-  return !inbox_.empty() || !worker_->runnable().empty() ||
+  return !inbox_.empty() || !worker_->runnable().empty() || tenant_.state == phase::closing ||
          (tenant_.state != phase::open && !worker_->shutting_down);
 }
 
@@ -95,13 +86,17 @@ bool local_slot::is_due() const noexcept {
   return !inbox_.empty() || inbox_.due_at.load() <= loop_thread::now().count();
 }
 
-// True if the caller would wait in vain for the next run.
+// True if the caller would wait in vain for the next run. A silent loop may only be busy, so
+// no time span proves that.
 bool local_slot::is_neglected() const noexcept {
   if (is_stepped_ || is_running() || is_own_thread()) {
     return runner_ == std::this_thread::get_id();  // one of its handlers destroys the system
   }
-  return (tenant_.thread != nullptr && tenant_.thread->has_ended()) ||
-         inbox_.overdue_ns(loop_thread::now().count()) >= neglect_timeout.count();
+  return tenant_.thread != nullptr && tenant_.thread->has_ended();
+}
+
+bool local_slot::has_stop_work() const noexcept {
+  return !is_running() && (!worker_->shutting_down || !worker_->runnable().empty());
 }
 
 bool local_slot::is_run_by_timekeeper() const noexcept {
@@ -355,34 +350,56 @@ void local_slot::close(std::uint64_t id) noexcept {
   }
   if (runner_ == std::this_thread::get_id()) {
     tenant_.state = is_own_thread() ? phase::closing : phase::orphaned;
-  } else {
-    await_stop(lock);
+    return;
+  }
+  if (worker::is_worker_thread() && !is_own_thread()) {
+    tenant_.state = phase::closing;
+    settle();
+  }
+  await_stop(lock);
+}
+
+void local_slot::take_over(slot_lock& lock) {
+  const std::shared_ptr<loop_thread> previous = tenant_.thread;
+  bind_caller();
+  tenant_.state = phase::stopping;
+  if (previous != nullptr && !previous->has_ended()) {
+    previous->signal();
+    log_unlocked(lock, inbox_, log_level::error,
+                 "the thread of a local_worker did not run it before the deadline, so its actors "
+                 "stop on the thread that destroys it; destroy it on its own thread");
   }
 }
 
 // NOLINTNEXTLINE(bugprone-exception-escape): a stop cannot continue without memory
 void local_slot::await_stop(slot_lock& lock) noexcept {
   const std::uint64_t id = id_;
-  const duration deadline = loop_thread::now() + tenant_.stop_timeout;
-  while (id_ == id && loop_thread::now() < deadline) {
-    if (tenant_.thread == nullptr || is_neglected()) {
-      const std::shared_ptr<loop_thread> previous = tenant_.thread;
-      bind_caller();
-      if (previous != nullptr && !previous->has_ended()) {
-        previous->signal();
-        log_unlocked(lock, inbox_, log_level::warning,
-                     "the thread of a local_worker does not run it, so its actors stop on the "
-                     "thread that destroys it; destroy it on its own thread");
-      }
-    } else if (is_own_thread() && !is_running() && is_due()) {
+  duration deadline = loop_thread::now() + tenant_.stop_timeout;
+  while (id_ == id && tenant_.state != phase::orphaned) {
+    const duration now = loop_thread::now();
+    const bool is_late = now >= deadline;
+    const bool is_ready = !is_running() && is_due();
+    if (!is_own_thread() && tenant_.awaits_children) {
+      return;  // they may need the worker of the calling handler
+    }
+    if (tenant_.thread == nullptr || is_neglected() || (is_late && is_ready && !is_own_thread())) {
+      deadline = now + tenant_.stop_timeout;
+      take_over(lock);
+    } else if (is_own_thread() && (is_late ? has_stop_work() : is_ready)) {
       run_once(lock, served_budget, true);
+    } else if (is_late) {
+      break;
+    } else if (is_ready && current_inbox == &timekeeper_ && !is_run_by_timekeeper() &&
+               next_alarm() <= now.count()) {
+      call_wake(lock);  // this wait delays the alarm
     } else {
+      tenant_.awaits_children = is_own_thread() && !is_running();
       lock.unlock();
       loop_thread::serve_briefly();
       lock.lock();
     }
   }
-  if (id_ == id) {
+  if (id_ == id && tenant_.state != phase::orphaned) {
     tenant_.state = phase::orphaned;
     if (const std::shared_ptr<loop_thread> previous = std::exchange(tenant_.thread, nullptr)) {
       previous->signal();
@@ -421,7 +438,8 @@ bool local_slot::continue_termination() noexcept {
   if (id_ == 0 || is_stepped_) {
     return false;
   }
-  if (is_neglected() && (tenant_.thread == nullptr || tenant_.thread->has_ended())) {
+  if (!is_running() && tenant_.state != phase::orphaned &&
+      (tenant_.thread == nullptr || tenant_.thread->has_ended())) {
     bind_caller();
   }
   return !is_neglected();

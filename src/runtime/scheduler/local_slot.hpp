@@ -10,17 +10,11 @@
 #include <optional>
 #include <thread>
 
+#include "runtime/scheduler/local_workers.hpp"
 #include "runtime/services/loop_thread.hpp"
 #include "runtime/state/worker.hpp"
 
 namespace casty::detail {
-
-/// The `wake` of a `local_worker`. Its mutex is held during a call, so that the destructor can wait
-/// for the call.
-struct local_wake {
-  std::recursive_mutex mutex;
-  shared_function<void()> call;
-};
 
 /// Stale refs lead to an inbox for as long as the system runs. So the worker and its slot outlive
 /// the `local_worker`, and the next one reuses them. Functions with an `id` do nothing once the
@@ -75,7 +69,7 @@ class local_slot final : public loop_duty,
   enum class phase : std::uint8_t {
     open,
     stopping,
-    closing,   // a handler has destroyed the `local_worker`; the current run completes `close`
+    closing,   // a handler destroys the `local_worker`; the current or next run completes `close`
     orphaned,  // `close` has timed out; the timekeeper runs the remaining turns
   };
   // The state of one `local_worker`.
@@ -84,8 +78,9 @@ class local_slot final : public loop_duty,
     std::shared_ptr<loop_thread> thread;  // null until it is bound
     std::shared_ptr<local_wake> wake;
     duration stop_timeout;
-    bool is_woken = false;      // `wake` was called, and no `run_for` has followed
-    std::int64_t retry_at = 0;  // not 0 if the last `wake` has thrown
+    bool is_woken = false;         // `wake` was called, and no `run_for` has followed
+    bool awaits_children = false;  // its thread is in `await_stop`, and has nothing left to run
+    std::int64_t retry_at = 0;     // not 0 if the last `wake` has thrown
   };
   struct alarm : worker_timer {
     local_slot* slot = nullptr;
@@ -96,6 +91,7 @@ class local_slot final : public loop_duty,
   [[nodiscard]] bool is_own_thread() const noexcept;
   [[nodiscard]] bool has_actors() const noexcept;
   [[nodiscard]] bool has_work() const noexcept;
+  [[nodiscard]] bool has_stop_work() const noexcept;
   [[nodiscard]] bool is_due() const noexcept;
   [[nodiscard]] bool is_neglected() const noexcept;
   [[nodiscard]] bool is_run_by_timekeeper() const noexcept;
@@ -106,6 +102,7 @@ class local_slot final : public loop_duty,
   // These release the mutex for a while.
   bool run_once(slot_lock& lock, duration budget, bool runs_turns) noexcept;
   void run_and_close(slot_lock& lock, duration budget) noexcept;
+  void take_over(slot_lock& lock);
   void await_stop(slot_lock& lock) noexcept;
   void leave_if_detached(slot_lock& lock) noexcept;
   void call_wake(slot_lock& lock) noexcept;
@@ -131,8 +128,5 @@ class local_slot final : public loop_duty,
   std::atomic<std::int64_t> run_deadline_ = 0;
   std::atomic<const loop_thread*> polling_thread_ = nullptr;  // of a tenant without `wake`
 };
-
-/// @throws  `casty::error` with would_block on a thread that a system has started.
-void refuse_system_thread();
 
 }  // namespace casty::detail

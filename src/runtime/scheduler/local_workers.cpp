@@ -25,6 +25,15 @@ struct kept_system {
 
 }  // namespace
 
+void refuse_system_thread() {
+  const worker* const current = worker::current();
+  if (worker::is_worker_thread() && (current == nullptr || current->use != worker_use::local)) {
+    throw error(errc::would_block,
+                "a local_worker cannot use a thread of an actor system; post the call to your "
+                "event loop");
+  }
+}
+
 std::shared_ptr<local_slot> local_workers::open(std::uint64_t id,
                                                 const std::shared_ptr<local_wake>& wake,
                                                 bool binds_caller, duration stop_timeout) {

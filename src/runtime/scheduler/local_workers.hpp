@@ -8,12 +8,22 @@
 #include <mutex>
 #include <vector>
 
+#include "casty/core/detail/shared_function.hpp"
 #include "runtime/state/worker.hpp"
 
 namespace casty::detail {
 
 class local_slot;
-struct local_wake;
+
+/// The `wake` of a `local_worker`. Its mutex is held during a call, so that the destructor can wait
+/// for the call.
+struct local_wake {
+  std::recursive_mutex mutex;
+  shared_function<void()> call;
+};
+
+/// @throws  `casty::error` with would_block on a thread that a system has started.
+void refuse_system_thread();
 
 /// @thread  Any.
 class local_workers {
@@ -39,7 +49,7 @@ class local_workers {
 
   /// Appends the counters for a drain. False if a worker runs, or has to run.
   [[nodiscard]] bool count(duration sleep_limit, std::vector<worker_count>& counts) const;
-  /// Stops all workers, and waits for those whose loops still run. Returns the deadline for the
+  /// Stops all workers, and waits for those whose loops can still run. Returns the deadline for the
   /// rest of the termination.
   [[nodiscard]] duration terminate(duration deadline) noexcept;
   /// False if actors are left; then the system must not be destroyed.

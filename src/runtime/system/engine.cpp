@@ -91,7 +91,7 @@ bool engine::rest_within(duration timeout, duration sleep_limit) {
     const std::uint32_t seen = idle.load(std::memory_order_seq_cst);
     is_quiet = worker_pool::is_quiet(until, sleep_limit);
     if (!is_quiet) {
-      // No notification tells a termination that the loop of a local worker has ended.
+      // No notification tells a termination that the thread of a local worker has ended.
       const bool checks_loops = is_terminating && owned_platform != nullptr && !locals->empty();
       const duration next = checks_loops ? std::min(until, now() + loop_check_interval) : until;
       in_time =
