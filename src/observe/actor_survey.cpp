@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <tuple>
 
@@ -37,8 +38,13 @@ bool waits_for_long(detail::worker& worker, const detail::cell& actor) {
          seconds_waited(worker, actor).value_or(wait_seconds_min) >= wait_seconds_min;
 }
 
+struct awaited_row {
+  std::size_t row;
+  const detail::awaited_reply* reply;
+};
+
 // An ask to an entity has the actor of its shard, which is the parent, and the beginning of the id.
-std::vector<std::optional<std::size_t>> awaited_rows(const std::vector<actor_row>& rows) {
+std::vector<std::vector<awaited_row>> awaited_rows(const std::vector<actor_row>& rows) {
   using receiver = std::tuple<const detail::cell*, std::uint32_t, std::optional<std::string>>;
   std::map<receiver, std::size_t> positions;
   for (std::size_t at = 0; at < rows.size(); ++at) {
@@ -47,36 +53,43 @@ std::vector<std::optional<std::size_t>> awaited_rows(const std::vector<actor_row
     positions[{row.parent.actor, row.parent.generation,
                row.name.substr(0, detail::entity_id_text_bytes - 1)}] = at;
   }
-  std::vector<std::optional<std::size_t>> awaited;
-  for (const actor_row& row : rows) {
-    const detail::actor_key asked = row.awaited.receiver;
-    const auto found = positions.find({asked.actor, asked.generation, row.awaited.entity});
-    awaited.push_back(found == positions.end() ? std::nullopt : std::optional(found->second));
+  std::vector<std::vector<awaited_row>> awaited(rows.size());
+  for (std::size_t at = 0; at < rows.size(); ++at) {
+    const detail::awaited_reply& whole = rows[at].awaited;
+    for (const auto& each : whole.parts.empty() ? std::span(&whole, 1) : std::span(whole.parts)) {
+      const auto found =
+          positions.find({each.receiver.actor, each.receiver.generation, each.entity});
+      if (found != positions.end()) {
+        awaited[at].push_back({found->second, &each});
+      }
+    }
   }
   return awaited;
 }
 
-// Each actor awaits at most one other, so a walk either ends, or runs into one cycle.
+// A depth-first search, which follows the last remaining wait of each actor. It removes the waits
+// that lead to no cycle, and those of the actors in a cycle, so that the cycles are disjoint.
 void find_cycles(actor_survey& survey) {
   std::vector<actor_row>& rows = survey.waiting;
-  const std::vector<std::optional<std::size_t>> awaited = awaited_rows(rows);
-  std::vector<bool> is_seen(rows.size());
+  std::vector<std::vector<awaited_row>> awaited = awaited_rows(rows);
   for (std::size_t first = 0; first < rows.size(); ++first) {
-    std::vector<std::size_t> walk;
-    std::optional<std::size_t> next = first;
-    for (; next && !is_seen[*next]; next = awaited[*next]) {
-      is_seen[*next] = true;
-      walk.push_back(*next);
-    }
-    std::vector<actor_row> cycle;
-    for (auto each = next ? std::ranges::find(walk, *next) : walk.end(); each != walk.end();
-         ++each) {
-      rows[*each].is_in_cycle = true;
-      cycle.push_back(rows[*each]);
-    }
-    if (!cycle.empty()) {
-      std::ranges::rotate(cycle, std::ranges::min_element(cycle, {}, &actor_row::path));
-      survey.cycles.push_back(std::move(cycle));
+    for (std::vector<std::size_t> walk{first}; !walk.empty();) {
+      std::vector<awaited_row>& waits = awaited[walk.back()];
+      if (waits.empty()) {
+        walk.pop_back();
+      } else if (awaited[waits.back().row].empty()) {
+        waits.pop_back();
+      } else if (auto each = std::ranges::find(walk, waits.back().row); each == walk.end()) {
+        walk.push_back(waits.back().row);
+      } else {
+        std::vector<actor_row>& cycle = survey.cycles.emplace_back();
+        for (; each != walk.end(); ++each) {
+          rows[*each].is_in_cycle = true;
+          cycle.emplace_back(rows[*each]).awaited = *awaited[*each].back().reply;
+          awaited[*each].clear();
+        }
+        std::ranges::rotate(cycle, std::ranges::min_element(cycle, {}, &actor_row::path));
+      }
     }
   }
 }

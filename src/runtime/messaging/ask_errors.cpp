@@ -283,6 +283,9 @@ std::string shown_path_of(system_services& system, const actor_handle& actor) {
 }
 
 awaited_reply describe_awaited(system_services& system, const ask_state* block) {
+  if (is_fan_out(block)) {
+    return {.text = text_of_awaited(block), .parts = describe_needed_parts(system, block)};
+  }
   const ask_failure asked = failure_of(block, errc{});
   const std::string request(asked.operations->request);
   if (is_described(block)) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "casty/runtime/ask.hpp"
 #include "casty/runtime/detail/explained_reply.hpp"
@@ -24,6 +25,7 @@ struct awaited_reply {
   std::string text = {};                   // "GetBalance to /user/account"
   actor_key receiver = {};                 // of an entity: the actor of its shard
   std::optional<std::string> entity = {};  // the beginning of its id
+  std::vector<awaited_reply> parts = {};   // see `describe_needed_parts`
 };
 /// @thread  The asker's.
 [[nodiscard]] awaited_reply describe_awaited(system_services& system, const ask_state* block);

@@ -111,6 +111,23 @@ class fan_out {
     }
   }
 
+  [[nodiscard]] std::vector<awaited_reply> describe_needed(system_services& system) {
+    constexpr std::size_t described_max = 100;  // limits the time that a census takes from a worker
+    std::vector<awaited_reply> needed;
+    const std::lock_guard lock(mutex_);
+    if (operations().kind == gather::any && open_ != 1) {
+      return needed;
+    }
+    for (const fan_out_part& each : parts_) {
+      const bool is_open =
+          each.ask->of_thread ? !is_ask_complete(each.ask) : each.ask->phase == ask_phase::gathered;
+      if (is_open && each.failure == errc{} && needed.size() < described_max) {
+        needed.push_back(describe_awaited(system, each.ask));
+      }
+    }
+    return needed;
+  }
+
   [[nodiscard]] std::string targets_text() const {
     return (operations().kind == gather::all ? " to all of " : " to any of ") +
            std::to_string(targets_) + (targets_ == 1 ? " target" : " targets");
@@ -327,6 +344,10 @@ void expire_fan_out(ask_state* whole, errc failure) noexcept { fan_out::of(whole
 
 void abandon_fan_out(ask_state* whole, bool keeps_deadline) noexcept {
   fan_out::of(whole).abandon(keeps_deadline);
+}
+
+std::vector<awaited_reply> describe_needed_parts(system_services& system, const ask_state* whole) {
+  return fan_out::of(whole).describe_needed(system);
 }
 
 std::string targets_text_of(const ask_state* whole) { return fan_out::of(whole).targets_text(); }

@@ -3,8 +3,10 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "casty/core/detail/ask_state.hpp"
+#include "runtime/messaging/ask_errors.hpp"
 
 namespace casty::detail {
 
@@ -23,6 +25,11 @@ void refuse_parts_to_asker(ask_state* whole) noexcept;
 [[gnu::noinline]] void expire_fan_out(ask_state* whole, errc failure) noexcept;
 /// Releases the parts of a whole that its asker has given up. This frees the whole of an actor.
 [[gnu::noinline]] void abandon_fan_out(ask_state* whole, bool keeps_deadline) noexcept;
+
+/// The first open parts without whose end the whole can only time out: those of an `ask_all`, or
+/// the last one of an `ask_any`.
+[[nodiscard]] std::vector<awaited_reply> describe_needed_parts(system_services& system,
+                                                               const ask_state* whole);
 
 /// " to any of 3 targets"
 [[nodiscard]] std::string targets_text_of(const ask_state* whole);
