@@ -68,7 +68,9 @@ behavior<Spooler> spooler() {
   return behaviors::with_state<Spooler>(
       false,
       [](Context& ctx, bool& is_busy, const Print& m) -> casty::outcome {
-        if (!is_busy) {
+        if (!is_busy && m.number == 0) {
+          ctx.unstash(1);  // no Printed follows an empty job, so release the next one here
+        } else if (!is_busy) {
           is_busy = true;
           std::printf("printing %d\n", m.number);
           ctx.self().tell(Printed{});  // a real device would send this later
@@ -109,7 +111,7 @@ void run(casty::actor_system& system) {
   system.drain();
 
   system.spawn(behaviors::setup<Spooler>([](casty::actor_context<Spooler>& ctx) {
-    for (int number = 1; number <= 4; ++number) {
+    for (const int number : {1, 0, 2, 3}) {
       ctx.self().tell<Print>(number);
     }
     ctx.self().tell(Report{});  // overtakes the four jobs
@@ -145,4 +147,3 @@ int main() {
 // printing 1
 // dead letter: Print, unhandled
 // printing 2
-// printing 3

@@ -126,7 +126,7 @@ actor_row row_of(detail::worker& worker, const cell& actor, std::uint64_t mailbo
   row.mailbox = mailbox;
   row.worker = worker.number;
   if (actor.rare != nullptr) {
-    row.stash = actor.rare->stash.size(detail::counted_messages_max);
+    row.stash = std::min<std::uint64_t>(actor.rare->stash_size, detail::counted_messages_max);
     row.is_entity = actor.rare->token != nullptr;
     row.children = actor.rare->children;
   }

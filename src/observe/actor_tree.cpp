@@ -145,7 +145,7 @@ class tree_builder {
       return "proxies of remote actors";
     }
     if (mailbox > 1 || (actor.flags & (detail::waiting | detail::restarting)) != 0 ||
-        (rare != nullptr && (rare->children != 0 || !rare->stash.empty()))) {
+        (rare != nullptr && (rare->children != 0 || rare->stash_size != 0))) {
       return {};
     }
     const std::optional<std::string> name = name_of(worker, actor);

@@ -3,12 +3,14 @@
 
 #include <cstddef>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
 #include <doctest/doctest.h>
 
 #include "casty/persistence.hpp"
+#include "casty/runtime/local_worker.hpp"
 #include "casty/simulation.hpp"
 
 namespace sharded_urgent_test {
@@ -53,9 +55,31 @@ casty::behavior<Machine> slow_machine() {
       });
 }
 
+// Counts both messages.
+casty::behavior<Machine> awaiting_machine(const std::string& id, const casty::journal& journal) {
+  return behaviors::event_sourced(casty::event_sourcing{
+      .entity_id = id,
+      .journal = journal,
+      .initial_state = 0,
+      .on_event = casty::on_event<Worked>([](int jobs, Worked event) { return jobs + event.jobs; }),
+      .on_command = casty::on_command<Machine>(
+          [](const int& jobs, const Job& m) {
+            m.reply_to.tell(jobs + 1);
+            return behaviors::persisted(Worked{1});
+          },
+          [](casty::actor_context<Machine>& ctx, const int& jobs,
+             const Halt& m) -> casty::task<casty::effect<Worked>> {
+            co_await ctx.sleep(duration::milliseconds(20));
+            m.reply_to.tell(jobs + 1);
+            co_return behaviors::persisted(Worked{1});
+          }),
+  });
+}
+
 struct State {
   std::map<unsigned, casty::sharded_ref<Machine>> slow;
   std::map<unsigned, casty::sharded_ref<Machine>> stored;
+  std::map<unsigned, casty::sharded_ref<Machine>> awaiting;
 };
 
 void start_node(simulation::node& node, State& state) {
@@ -81,6 +105,11 @@ void start_node(simulation::node& node, State& state) {
   state.stored.emplace(
       node.number(),
       system.host(stored_machines, entity, {.num_shards = 1, .replication = {.replicas = 0}}));
+  const auto awaiting = [journal = node.shared_journal("machines")](const std::string& id) {
+    return awaiting_machine(id, journal);
+  };
+  state.awaiting.emplace(node.number(),
+                         system.spawn(behaviors::sharded(awaiting, {.num_shards = 2}), "awaiting"));
   system.started();
 }
 
@@ -153,6 +182,41 @@ TEST_CASE("sharding/sharded_urgent: overtaken requests are still applied once, i
         REQUIRE(each.get() == ++expected);
       }
     }
+  });
+}
+
+TEST_CASE("sharding/sharded_urgent: urgent coroutine commands apply once during a hand-off") {
+  with_two_nodes([](simulation::cluster& nodes, State& state) {
+    auto& system = nodes[0].system();
+    std::map<std::string, std::vector<casty::future<int>>> asks;
+    for (int round = 0; round < 20; ++round) {
+      for (const char* id : {"a", "b", "c", "d", "e", "f"}) {
+        const auto entity = state.awaiting.at(0)[id].exactly_once();
+        asks[id].push_back(system.ask<Job>(entity, ""));
+        asks[id].push_back(system.ask<Halt>(entity));
+      }
+      nodes.run_for(duration::milliseconds(5));
+    }
+
+    nodes[1].stop();
+
+    for (auto& [id, replies] : asks) {
+      std::set<int> counts;
+      for (auto& each : replies) {
+        counts.insert(each.get());
+      }
+      CHECK(counts.size() == 40);
+      CHECK(system.ask<Halt>(state.awaiting.at(0)[id].exactly_once()).get() == 41);
+    }
+  });
+}
+
+TEST_CASE("sharding/sharded: a singleton refuses a local worker") {
+  with_two_nodes([](simulation::cluster& nodes, State& /*state*/) {
+    const casty::local_worker gui(nodes[0].system());
+    const auto single = behaviors::singleton(&slow_machine, {}, {.on = &gui});
+
+    CHECK_THROWS_WITH(nodes[0].system().spawn(single, "single"), doctest::Contains("local_worker"));
   });
 }
 

@@ -309,8 +309,8 @@ class actor_context {
   /// Urgent messages still precede ordinary ones.
   void unstash_all() noexcept { detail::unstash_all(actor_); }
   /// The same for the oldest `count` messages, or for all if there are fewer. If the handler of
-  /// such a message stashes it again, it regains its place before the rest of the stash.
-  /// @cost  Constant for each released message.
+  /// such a message stashes it again, it regains its place in the stash.
+  /// @cost  For each released message, one allocation, and at most logarithmic time.
   void unstash(std::size_t count) noexcept { detail::unstash(actor_, count); }
   /// The number of messages in the stash, in constant time.
   [[nodiscard]] std::size_t stashed() const noexcept { return detail::stash_size(actor_); }

@@ -43,7 +43,7 @@ void reach_entity_marker(worker& worker, cell* actor, worker_call& call) {
     return;
   }
   const rare_data& rare = rare_data_of(actor);
-  if (!rare.stash.empty()) {
+  if (rare.stash_size != 0) {
     pass->has_stash = true;
   }
   std::vector<actor_handle> children = rare.dedicated_children;
@@ -83,7 +83,7 @@ std::uint64_t count_lost(cell* actor) noexcept {
     return false;
   });
   count += mailbox_size(*actor) - actor->mail.size();
-  return count + (actor->rare == nullptr ? 0 : actor->rare->stash.size());
+  return count + (actor->rare == nullptr ? 0 : actor->rare->stash_size);
 }
 
 void log_and_stop(worker& worker, cell* actor, worker_call& /*call*/) {

@@ -28,7 +28,7 @@ namespace {
   }
   const rare_data* const rare = actor->rare;
   return rare != nullptr &&
-         (!rare->stash.empty() || rare->piped != nullptr || !rare->deferred_replies.empty());
+         (rare->stash_size != 0 || rare->piped != nullptr || !rare->deferred_replies.empty());
 }
 
 [[nodiscard]] bool has_only_message(const cell* actor, system_message kind) noexcept {

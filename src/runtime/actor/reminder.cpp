@@ -57,11 +57,10 @@ void reminder::queue_first(envelope* message) { handle_next(actor_, wrap(message
 void handle_next(cell* actor, envelope* message) {
   rare_data& rare = rare_data_of(actor);
   envelope* const entry = with_current_id(actor, message);
-  const bool was_released = rare.front != nullptr && rare.front->is_replaying;
-  if (message->operations->is_urgent) {
-    push_first(was_released ? rare.front->released_urgent : front_of(actor).urgent, entry);
-  } else if (was_released && message->kind == envelope_kind::message) {
-    push_first(rare.front->released, entry);
+  if (const std::uint64_t position = take_position(actor, message)) {
+    released_like(*rare.front, entry).emplace(position, entry);
+  } else if (message->operations->is_urgent) {
+    push_first(front_of(actor).urgent, entry);
   } else {
     rare.unstashed.push(entry);
   }

@@ -13,46 +13,27 @@ namespace casty::detail {
 
 namespace {
 
-// A released message is older than those that have stayed in the stash.
-void stash_again(envelope_queue& stash, mailbox_front& front, envelope* entry) noexcept {
-  envelope* const previous = front.last_restashed;
-  if (previous == nullptr) {
-    push_first(stash, entry);
-  } else if (previous->next == stash.first()) {
-    stash.push(entry);
-  } else {
-    entry->next = previous->next;
-    previous->next = entry;
-  }
-  front.last_restashed = entry;
-}
-
-[[nodiscard]] envelope* take_stashed(rare_data& rare) noexcept {
-  --rare.stash_size;
-  --worker::current()->stashed;
-  envelope* const entry = rare.stash.pop();
-  CASTY_ASSERT(rare.stash.empty() == (rare.stash_size == 0), "a stash counts each message once");
-  return entry;
-}
-
-// Releases the oldest `count` messages. Ordinary ones go to the end of `ordinary`.
-void release_stashed(cell* actor, std::size_t count, envelope_queue& ordinary) noexcept {
+// Releases the oldest `count` messages into the front. If `ordinary` is not null, it takes the
+// ordinary messages that have no position yet.
+void release_stashed(cell* actor, std::size_t count, envelope_queue* ordinary) noexcept {
   rare_data& rare = *actor->rare;
-  if (mailbox_front* const front = rare.front.get()) {
-    envelope_queue older;  // than the released messages that still wait
-    for (; count != 0 && front->last_restashed != nullptr; --count) {
-      if (rare.stash.first() == front->last_restashed) {
-        front->last_restashed = nullptr;
-      }
-      older.push(take_stashed(rare));
+  for (; count != 0 && rare.stash_size != 0; --count) {
+    --rare.stash_size;
+    --worker::current()->stashed;
+    if (rare.front != nullptr && !rare.front->restashed.empty()) {
+      mailbox_front& front = *rare.front;
+      const auto oldest = front.restashed.begin();
+      released_like(front, oldest->second).insert(front.restashed.extract(oldest));
+    } else if (envelope* const entry = rare.stash.pop();
+               ordinary != nullptr && !is_urgent_entry(entry)) {
+      ordinary->push(entry);
+    } else {
+      mailbox_front& front = front_of(actor);
+      envelopes_by_position& released = released_like(front, entry);
+      released.emplace_hint(released.end(), ++front.last_position, entry);
     }
-    return_urgent(actor, older);
-    front->released.prepend(older);
   }
-  for (; count != 0 && !rare.stash.empty(); --count) {
-    envelope* const entry = take_stashed(rare);
-    (is_urgent_entry(entry) ? front_of(actor).released_urgent : ordinary).push(entry);
-  }
+  CASTY_ASSERT(rare.stash_size != 0 || rare.stash.empty(), "a stash counts each message once");
 }
 
 }  // namespace
@@ -69,8 +50,8 @@ void stash(cell* actor, envelope* message) {
   }
   attach_trace(message);
   envelope* const entry = with_current_id(actor, message);
-  if (rare.front != nullptr && rare.front->is_replaying) {
-    stash_again(rare.stash, *rare.front, entry);
+  if (const std::uint64_t position = take_position(actor, message)) {
+    rare.front->restashed.emplace(position, entry);
   } else {
     rare.stash.push(entry);
   }
@@ -86,7 +67,7 @@ std::size_t stash_size(const cell* actor) noexcept {
 
 void unstash(cell* actor, std::size_t count) noexcept {
   if (count != 0 && stash_size(actor) != 0) {
-    release_stashed(actor, count, front_of(actor).released);
+    release_stashed(actor, count, nullptr);
     actor->flags |= yielding;
   }
 }
@@ -94,17 +75,17 @@ void unstash(cell* actor, std::size_t count) noexcept {
 // No message stays behind, so ordinary ones need no front, and are handled in one turn.
 void unstash_all(cell* actor) noexcept {
   if (stash_size(actor) != 0) {
-    release_stashed(actor, SIZE_MAX, actor->rare->unstashed);
+    release_stashed(actor, SIZE_MAX, &actor->rare->unstashed);
     actor->flags |= yielding;
   }
 }
 
 void unstash_for_restart(cell* actor) noexcept {
   envelope_queue ordinary;
-  release_stashed(actor, SIZE_MAX, ordinary);
+  release_stashed(actor, SIZE_MAX, &ordinary);
   if (mailbox_front* const front = find_front(actor)) {
-    ordinary.prepend(front->released);
-    front->is_replaying = false;
+    prepend_all(ordinary, front->released);
+    front->current_position = 0;
   }
   put_first(actor, ordinary);
 }

@@ -1,5 +1,6 @@
 #include "runtime/messaging/urgent_messages.hpp"
 
+#include <tuple>
 #include <utility>
 
 #include "runtime/messaging/ask.hpp"
@@ -80,19 +81,26 @@ void return_urgent(cell* actor, envelope_queue& entries) noexcept {
     (is_urgent_entry(entry) ? urgent : entries).push(entry);
   }
   if (!urgent.empty()) {
-    front_of(actor).released_urgent.prepend(urgent);
+    front_of(actor).urgent.prepend(urgent);
   }
 }
 
 [[gnu::noinline]] envelope* take_from_front(worker& worker, cell* actor) noexcept {
   mailbox_front& front = *actor->rare->front;
   front.is_placed = false;
-  if (front.released.empty() && front.released_urgent.empty()) {
-    front.last_restashed = nullptr;
+  front.current_position = 0;
+  envelope* entry = nullptr;
+  if (front.released_urgent.empty() && !front.urgent.empty()) {
+    entry = front.urgent.pop();
+  } else if (auto& released =
+                 front.released_urgent.empty() ? front.released : front.released_urgent;
+             !released.empty()) {
+    std::tie(front.current_position, entry) = *released.begin();
+    released.erase(released.begin());
+    const bool has_id = entry->kind == envelope_kind::system;
+    front.current_type =
+        (has_id ? payload_of<identified_message>(entry).message : entry)->operations->name;
   }
-  envelope_queue& queue = front.next_queue();
-  envelope* const entry = queue.empty() ? nullptr : queue.pop();
-  front.is_replaying = entry != nullptr && &queue != &front.urgent;
   if (front.urgent.empty()) {
     front.placeholder.flags = 0;
   }

@@ -11,6 +11,12 @@ namespace casty::detail {
 /// Timers are not covered: their entries do not refer to the message.
 [[nodiscard]] bool is_urgent_entry(envelope* entry) noexcept;
 
+/// The released messages of the class of `entry`.
+[[nodiscard]] inline envelopes_by_position& released_like(mailbox_front& front,
+                                                          envelope* entry) noexcept {
+  return is_urgent_entry(entry) ? front.released_urgent : front.released;
+}
+
 /// Like `worker::deliver`, for an envelope of kind `urgent`.
 void deliver_urgent(worker& worker, envelope* message) noexcept;
 /// Like `worker::enqueue`, behind the waiting urgent messages.

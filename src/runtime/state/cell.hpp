@@ -336,7 +336,7 @@ struct rare_data {
   std::shared_ptr<ask_queue> asks;  // of an entity with `wait_max`, from its first ask on
   std::unique_ptr<foreign_waits, foreign_waits_deleter> foreign;  // null until the first one
   std::unique_ptr<mailbox_front, mailbox_front_deleter> front;    // null until it is needed
-  std::uint32_t stash_size = 0;
+  std::uint32_t stash_size = 0;  // includes `mailbox_front::restashed`
   bool leaks_state = false;  // see foreign_stop.hpp
 };
 

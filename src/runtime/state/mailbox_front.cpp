@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <utility>
 
 #include "core/assert.hpp"
 #include "runtime/state/system_message.hpp"
@@ -28,7 +29,8 @@ void remove_placeholder(cell* actor, mailbox_front& front) noexcept {
 }  // namespace
 
 void mailbox_front_deleter::operator()(mailbox_front* front) const noexcept {
-  CASTY_ASSERT(front->next_queue().empty(), "an ended actor has no messages");
+  CASTY_ASSERT(front->next() == nullptr && front->restashed.empty(),
+               "an ended actor has no messages");
   delete front;
 }
 
@@ -42,12 +44,34 @@ mailbox_front& front_of(cell* actor) {
   return *front;
 }
 
+const envelope* mailbox_front::next() const noexcept {
+  if (!released_urgent.empty()) {
+    return released_urgent.begin()->second;
+  }
+  return urgent.empty() && !released.empty() ? released.begin()->second : urgent.first();
+}
+
+std::uint64_t take_position(const cell* actor, const envelope* message) noexcept {
+  mailbox_front* const front = find_front(actor);
+  const bool is_current = front != nullptr && front->current_type == message->operations->name;
+  return is_current ? std::exchange(front->current_position, 0) : 0;
+}
+
+void prepend_all(envelope_queue& queue, envelopes_by_position& earlier) noexcept {
+  envelope_queue ordered;
+  for (const auto& [position, entry] : earlier) {
+    ordered.push(entry);
+  }
+  earlier.clear();
+  queue.prepend(ordered);
+}
+
 void place_front(cell* actor) noexcept {
   mailbox_front& front = *actor->rare->front;
   if (front.is_placed || !front.has_work()) {
     return;
   }
-  if (const envelope* const next = front.next_queue().first()) {
+  if (const envelope* const next = front.next()) {
     front.placeholder.operations = next->operations;  // the observer shows its name
   }
   envelope_queue first;
@@ -74,9 +98,10 @@ void dissolve_front(cell* actor) noexcept {
   if (mailbox_front* const front = find_front(actor)) {
     remove_placeholder(actor, *front);
     CASTY_ASSERT(!front->is_placed, "a turn returns its messages before its actor stops");
-    actor->mail.prepend(front->released);
+    prepend_all(actor->mail, front->released);
     actor->mail.prepend(front->urgent);
-    actor->mail.prepend(front->released_urgent);
+    prepend_all(actor->mail, front->released_urgent);
+    prepend_all(actor->rare->stash, front->restashed);
     actor->rare->front.reset();
   }
 }
@@ -85,8 +110,7 @@ std::uint64_t mailbox_size(const cell& actor, std::uint64_t most) noexcept {
   std::uint64_t size = actor.mail.size(most);
   if (const mailbox_front* const front = find_front(&actor); front != nullptr && size < most) {
     size -= front->is_placed && size != 0 ? 1 : 0;
-    size += front->released_urgent.size(most) + front->urgent.size(most);
-    size += front->released.size(most);
+    size += front->released_urgent.size() + front->urgent.size(most) + front->released.size();
   }
   return std::min(size, most);
 }

@@ -9,35 +9,42 @@
 ///     recovery and the queued reminders of an entity precede it.
 ///  2. A turn may hold a part of the mailbox. So code that changes the front during a turn sets the
 ///     flag `yielding`, and the end of the turn calls `put_first`.
+///  3. A message gets a position when it first leaves the stash for the front, and keeps it if it
+///  is
+///     stashed again. So all messages with a position are older than those in `rare_data::stash`.
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <string_view>
 
 #include "runtime/state/cell.hpp"
 
 namespace casty::detail {
 
+using envelopes_by_position = std::map<std::uint64_t, envelope*>;
+
 /// @thread  The worker of the actor.
 struct mailbox_front {
-  // The actor takes from these queues in this order.
-  envelope_queue released_urgent;
+  // The actor takes its messages from these, in this order.
+  envelopes_by_position released_urgent;
   envelope_queue urgent;
-  envelope_queue released;
+  envelopes_by_position released;
+
+  envelopes_by_position restashed;  // the beginning of the stash
+  std::uint64_t last_position = 0;
+  // Not 0 if the current message was released. The placeholder returns once more to reset this.
+  std::uint64_t current_position = 0;
+  std::string_view current_type;
 
   envelope placeholder{};
   bool is_placed = false;
-  // The current message was released. The placeholder returns once more to reset this.
-  bool is_replaying = false;
-  // Released messages that are stashed again form the beginning of the stash, up to this one.
-  envelope* last_restashed = nullptr;
 
-  [[nodiscard]] envelope_queue& next_queue() noexcept {
-    if (!released_urgent.empty()) {
-      return released_urgent;
-    }
-    return urgent.empty() ? released : urgent;
+  /// Null if no message waits.
+  [[nodiscard]] const envelope* next() const noexcept;
+  [[nodiscard]] bool has_work() const noexcept {
+    return current_position != 0 || next() != nullptr;
   }
-  [[nodiscard]] bool has_work() noexcept { return is_replaying || !next_queue().empty(); }
 };
 
 /// Null if the actor has never needed a front.
@@ -45,6 +52,12 @@ struct mailbox_front {
   return actor->rare == nullptr ? nullptr : actor->rare->front.get();
 }
 [[nodiscard]] mailbox_front& front_of(cell* actor);
+
+/// Returns the position of the current message, if that was released and has the type of `message`.
+/// Otherwise, and for further calls of the same handler, it returns 0.
+[[nodiscard]] std::uint64_t take_position(const cell* actor, const envelope* message) noexcept;
+/// Moves `earlier` to the beginning of `queue`.
+void prepend_all(envelope_queue& queue, envelopes_by_position& earlier) noexcept;
 
 /// Adds the placeholder to the mailbox, if it is needed and missing.
 void place_front(cell* actor) noexcept;

@@ -83,6 +83,36 @@ TEST_CASE("runtime/actor/stash: jobs keep their order if releases overlap or are
   CHECK(run.finish() == then_jobs({}, 10));
 }
 
+TEST_CASE("runtime/actor/stash: another message does not get the place of a released one") {
+  bench run;
+
+  run.ref.tell(Act{[](Context& ctx) {
+    ctx.stash(Act{[](Context& later) {
+      later.stash(Job{2});
+      later.unstash_all();
+    }});
+    ctx.stash(Job{1});
+    ctx.unstash(1);
+  }});
+
+  CHECK(run.finish() == Numbers{1, 2});
+}
+
+TEST_CASE("runtime/actor/stash: a stop makes a message that was stashed again a dead letter") {
+  bench run;
+
+  run.ref.tell(Act{[](Context& ctx) {
+    ctx.stash(Act{[](Context& later) {
+      later.stash(Act{});
+      later.stop(later.self());
+    }});
+    ctx.unstash(1);
+  }});
+
+  CHECK(run.finish().empty());
+  CHECK(run.lost == 1);
+}
+
 TEST_CASE("runtime/actor/stash: stashed counts the messages that are not released") {
   bench run;
 
