@@ -144,6 +144,15 @@ struct otherwise_takes_nothing_or_the_context_of : detail::diagnostic {
 };
 
 // diagnostic
+/// Diagnostic for a `behaviors::otherwise` with a parameter among the handlers of events.
+template <class Event>
+struct otherwise_gets_no_argument_for : detail::diagnostic {
+  static_assert(detail::is_free_of<otherwise_gets_no_argument_for>,
+                "casty::behaviors::otherwise: the handlers of events have no context; take no "
+                "parameter, or use behaviors::each to get the event");
+};
+
+// diagnostic
 /// Diagnostic for a request whose handler, or `behaviors::otherwise`, returns nothing.
 template <class Request>
 struct handler_returns_nothing_for_request : detail::diagnostic {
@@ -159,7 +168,8 @@ template <class Request>
 struct result_cannot_reach_the_reply_to_of : detail::diagnostic {
   static_assert(detail::is_free_of<result_cannot_reach_the_reply_to_of>,
                 "casty::behaviors: a base class, an array or more than 12 fields hide where the "
-                "returned reply goes; give the request's reply_to field the name reply_to");
+                "returned reply goes, as do a union and std::tuple_size; "
+                "give the request's reply_to field the name reply_to");
 };
 
 // diagnostic

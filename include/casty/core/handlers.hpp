@@ -282,10 +282,7 @@ consteval auto shape_of_rest() {
     using result = std::invoke_result_t<const Handler&>;
     constexpr bool fits = is_result_for<result, no_state, Protocol, State>;
     return shape<void, result, false, false, fits ? defect::none : defect::rest_result>{};
-  } else if constexpr (requires {
-                         requires rules<State>::has_context;
-                         requires std::is_invocable_v<const Handler&, context&>;
-                       }) {
+  } else if constexpr (std::is_invocable_v<const Handler&, context&>) {
     using result = std::invoke_result_t<const Handler&, context&>;
     constexpr bool fits = is_result_for<result, no_state, Protocol, State>;
     return shape<void, result, true, false, fits ? defect::none : defect::rest_result>{};
@@ -295,13 +292,16 @@ consteval auto shape_of_rest() {
 }
 
 template <class Protocol, class State, class Handler>
-struct described<Protocol, State, otherwise_t<Handler>> {
+struct described_rest {
   using shape = decltype(detail::shape_of_rest<Protocol, State, Handler>());
   template <class Message>
   using form = shape;
   using messages = meta::type_list<>;
   static constexpr defect flaw = shape::flaw;
   static constexpr bool rest = true;
+};
+template <class Protocol, class State, class Handler>
+struct described<Protocol, State, otherwise_t<Handler>> : described_rest<Protocol, State, Handler> {
 };
 
 // Maps each message of a protocol, by position, to its handler.

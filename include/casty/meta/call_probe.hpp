@@ -48,6 +48,14 @@ concept selects_fallback =
     __is_same(fallback_result, decltype(std::declval<with_fallback<Function, Leading...>&>()(
                                    std::declval<Leading&>()..., std::declval<Last>())));
 
+// Like `with_fallback`, but the call is ambiguous only if an operator of `Function` matches an
+// argument better than `Parameters` do.
+template <class Function, class... Parameters>
+struct with_rival : Function {
+  using Function::operator();
+  fallback_result operator()(Parameters...);
+};
+
 }  // namespace detail
 
 /// False if `Function` is known to lack a call operator.
@@ -62,6 +70,16 @@ concept takes_arguments =
     is_function_object<Function> &&
     ((__is_final(Function) && std::is_invocable_v<Function&, Leading&..., Last>) ||
      (!__is_final(Function) && !detail::selects_fallback<Function, Last, Leading...>));
+
+/// True if `Function`, called with `(Leading&..., Argument, Last)`, binds `Argument` to a reference
+/// with fewer qualifiers than `Reference`. False for a parameter by value, and for a final class.
+template <class Function, class Argument, class Reference, class Last, class... Leading>
+concept binds_better_than =
+    is_function_object<Function> && !__is_final(Function) &&
+    !requires(detail::with_rival<Function, Leading&..., Reference, Last&&>& function) {
+      detail::fallback_result{
+          function(std::declval<Leading&>()..., std::declval<Argument>(), std::declval<Last>())};
+    };
 
 /// True if the parameter after `Leading` is `auto`. Braces tell it from a type like `std::any`,
 /// because no type is deduced from them. For such a type, the operator is instantiated.

@@ -1,5 +1,6 @@
 #include "casty/core/detail/message_sets.hpp"
 
+#include <concepts>
 #include <memory>
 #include <string>
 #include <type_traits>
@@ -58,6 +59,13 @@ static_assert(Form<copies>::copies_state && Form<copies_number, int>::copies_sta
 static_assert(!Form<reads>::copies_state && !Form<reads_number, int>::copies_state);
 static_assert(Form<all_auto>::takes_state && !Form<all_auto>::copies_state);
 static_assert(Form<only_context>::flaw == defect::none && !Form<only_context>::takes_state);
+
+constexpr auto copies_auto = [](auto&, auto page, auto) { page.text.clear(); };
+constexpr auto forwards_auto = [](auto&, auto&& page, auto) { page.text.clear(); };
+constexpr auto reads_auto = [](auto&, const auto&, auto) {};
+constexpr auto constrained = [](auto&, std::integral auto& count, auto) { ++count; };
+static_assert(Form<copies_auto>::copies_state && !Form<forwards_auto>::copies_state);
+static_assert(!Form<reads_auto>::copies_state && !Form<constrained, int>::copies_state);
 
 struct Mixed {
   void operator()(auto& ctx, auto /*m*/) const { ctx.unstash_all(); }

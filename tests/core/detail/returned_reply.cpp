@@ -1,10 +1,13 @@
 #include "casty/core/detail/returned_reply.hpp"
 
+#include <any>
+#include <array>
 #include <memory>
 #include <optional>
 #include <stdexcept>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <doctest/doctest.h>
 
@@ -59,6 +62,51 @@ static_assert(!implies_same<void, BehindBase> && !implies_same<void, BehindArray
 static_assert(!implies_same<int, BehindBase> && !implies_same<int, BehindArray>);
 static_assert(!implies_same<int, Tick> && !implies_same<int, Twice> && !implies_same<int, Count>);
 static_assert(!implies_same<std::unique_ptr<int>&, Take>);
+
+using Asker = casty::reply_to<int>;
+template <class First, class Second>
+struct With {
+  First first;
+  Second second;
+};
+struct Inherited : BehindBase {};
+struct BehindUnion {
+  union {
+    int whole;
+    float real;
+  };
+  Asker asker;
+};
+struct WithGetter {
+  explicit WithGetter(Asker asker) : asker_(std::move(asker)) {}
+  [[nodiscard]] const Asker& reply_to() const { return asker_; }
+
+ private:
+  Asker asker_;
+};
+struct Money {
+  template <class Number>
+  constexpr Money(Number units) : cents(units * 100) {}
+  long cents;
+};
+struct Labelled : Tick, With<std::string, int> {};
+
+template <class... Messages>
+constexpr bool need_same = ((!implies_same<void, Messages> && !implies_same<int, Messages>) && ...);
+static_assert(need_same<Inherited, BehindUnion, WithGetter, Asker, std::array<Asker, 1>>);
+static_assert(need_same<With<int, std::optional<Asker>>, With<int, std::vector<Asker>>>);
+static_assert(need_same<With<char[200], Asker>>);
+static_assert(implies_same<int, With<Money, const Asker>> && implies_same<void, Labelled>);
+
+template <class... Fields>
+constexpr bool are_no_askers = (implies_same<void, With<Fields, std::string>> && ...);
+static_assert(are_no_askers<Money, std::any, char[200], int&, casty::actor_ref<Tick>>);
+
+using casty::detail::looks_like_reply;
+static_assert(looks_like_reply<int, Count> && looks_like_reply<long, Built>);
+static_assert(looks_like_reply<int, Inherited>);
+static_assert(!looks_like_reply<long, With<int, casty::reply_to<bool>>>);
+static_assert(!looks_like_reply<int, Echo> && !looks_like_reply<int, Labelled>);
 
 TEST_CASE("core/detail/returned_reply: the result reaches the reply_to in each kind of request") {
   test_system system;

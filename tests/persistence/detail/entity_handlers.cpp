@@ -44,7 +44,7 @@ constexpr auto applying = behaviors::handlers(adding, behaviors::ignore<Noted>);
 
 auto common(int& pings) {
   return behaviors::handlers(&Takings::total,
-                             behaviors::otherwise([&pings](auto& /*ctx*/) { ++pings; }));
+                             behaviors::otherwise<Till>([&pings](auto& /*ctx*/) { ++pings; }));
 }
 
 int total_after_sales(test_system& system, const casty::behavior<Till>& code) {
@@ -125,6 +125,18 @@ TEST_CASE("persistence/detail/entity_handlers: a projection takes each, ignore a
   system.advance(casty::duration::seconds(1));
 
   CHECK(seen == "till..");
+}
+
+TEST_CASE("persistence/detail/entity_handlers: otherwise gets the context of an entity") {
+  test_system system;
+  const auto entity = behaviors::entity(
+      Takings{}, casty::on_event<Events>(applying),
+      casty::on_command<Till>(&Takings::total,
+                              behaviors::otherwise([](casty::entity_context<Till, Events>& ctx) {
+                                ctx.persist(Sold{1});
+                              })));
+
+  CHECK(total_after_sales(system, entity.stored_in(casty::in_memory_journal(), "till")) == 3);
 }
 
 }  // namespace shared_handlers

@@ -176,7 +176,7 @@ struct result_is_state_not_reply {
 
 template <class Form, class State>
 concept state_looks_like_reply = __is_same(typename Form::result, State) && is_replaceable<State> &&
-                                 is_reply_for<State, typename Form::message>;
+                                 looks_like_reply<State, typename Form::message>;
 
 template <class Protocol, class Message, class State, class Handler>
 [[gnu::always_inline]] inline step serve_by(const Handler& handler, State& state, const served& now,

@@ -97,24 +97,30 @@ consteval auto misfit(meta::type_list<Problems...>) {
   return complaint<handlers_do_not_fit, Protocol, Problems...>{};
 }
 
-template <const auto& Plan, class... Messages, unsigned... Positions>
-consteval auto requests_of_rest(meta::type_list<Messages...>,
-                                std::integer_sequence<unsigned, Positions...>) {
+// A concept, so that only the messages of the `behaviors::otherwise` are inspected.
+template <class Message, bool IsLeft, bool RefusesAll>
+concept is_refused_by_rest = IsLeft && (RefusesAll || expects_reply<Message>);
+
+template <const auto& Plan, bool RefusesAll, class... Messages, unsigned... Positions>
+consteval auto refused_among(meta::type_list<Messages...>,
+                             std::integer_sequence<unsigned, Positions...>) {
   return meta::concat<meta::list_if<
-      Plan.handler_of[Positions] == Plan.rest && expects_reply<Messages>, Messages>...>{};
+      is_refused_by_rest<Messages, Plan.handler_of[Positions] == Plan.rest, RefusesAll>,
+      Messages>...>{};
 }
 
-// The requests that are left to the `behaviors::otherwise` among the handlers, if it returns
-// nothing.
+// The messages that are left to a `behaviors::otherwise` that cannot serve them: the requests if it
+// returns nothing, and all of them if it takes a context that does not exist.
 template <class Protocol, class State, class... Handlers>
-consteval auto forgotten_requests() {
+consteval auto refused_by_rest() {
   using list = messages_of<Protocol>;
   using rest = meta::at<meta::type_list<Handlers...>, plan_of<Protocol, State, Handlers...>.rest>;
   using form = typename described<Protocol, State, rest>::shape;
-  if constexpr (is_result<typename form::result, Protocol, State>) {
+  constexpr bool lacks_context = form::takes_context && !rules<State>::has_context;
+  if constexpr (is_result<typename form::result, Protocol, State> && !lacks_context) {
     return meta::type_list<>{};
   } else {
-    return detail::requests_of_rest<plan_of<Protocol, State, Handlers...>>(
+    return detail::refused_among<plan_of<Protocol, State, Handlers...>, lacks_context>(
         list{}, std::make_integer_sequence<unsigned, list::size>{});
   }
 }
@@ -131,8 +137,10 @@ consteval auto first_flaw() {
     return detail::flaw_of<Protocol, State, meta::at<meta::type_list<Handlers...>, position>>();
   } else if constexpr (plan_of<Protocol, State, Handlers...>.fits &&
                        plan_of<Protocol, State, Handlers...>.rests == 1) {
-    using requests = decltype(detail::forgotten_requests<Protocol, State, Handlers...>());
-    return complaint<handler_returns_nothing_for_request, meta::at<requests, 0>>{};
+    using first = meta::at<decltype(detail::refused_by_rest<Protocol, State, Handlers...>()), 0>;
+    return std::conditional_t<rules<State>::has_context,
+                              complaint<handler_returns_nothing_for_request, first>,
+                              complaint<otherwise_gets_no_argument_for, first>>{};
   } else {
     using list = messages_of<Protocol>;
     using claims = meta::concat<typename described<Protocol, State, Handlers>::messages...>;
@@ -156,7 +164,7 @@ consteval bool judge(meta::type_list<Handlers...> /*handlers*/) {
   } else if constexpr (without_flaw<Protocol, State, Handlers...>) {
     constexpr const auto& made = plan_of<Protocol, State, Handlers...>;
     if constexpr (made.rests == 1) {
-      return made.fits && detail::forgotten_requests<Protocol, State, Handlers...>().size == 0;
+      return made.fits && detail::refused_by_rest<Protocol, State, Handlers...>().size == 0;
     } else {
       return made.fits && made.rests == 0;
     }

@@ -61,7 +61,7 @@ struct described<Protocol, State, stash_t<Parts...>>
 
 template <class Protocol, class State, class Handler, class First, class... More>
 struct described<Protocol, State, otherwise_t<Handler, First, More...>>
-    : described<Protocol, State, otherwise_t<Handler>> {
+    : described_rest<Protocol, State, Handler> {
   // Takes the listed messages that no other handler has claimed.
   template <unsigned Size, class... Messages>
   static constexpr void claim_rest(plan<Size>& made, meta::type_list<Messages...> /*all*/) {
@@ -90,8 +90,15 @@ struct only_by_reference {
 template <class State, class Function, class Message, class... Context>
 consteval auto state_parameter_of() {
   using state = typename rules<State>::state;
-  if constexpr (meta::takes_arguments<Function, Message, Context..., meta::unknown_argument>) {
-    return std::type_identity<typename rules<State>::passed_state>{};  // it is `auto`
+  using passed = typename rules<State>::passed_state;
+  if constexpr (meta::binds_better_than<Function, passed, const state&, Message, Context...>) {
+    return std::type_identity<state&>{};
+  } else if constexpr (meta::binds_better_than<Function, passed, const volatile state&, Message,
+                                               Context...>) {
+    return std::type_identity<const state&>{};
+  } else if constexpr (meta::takes_arguments<Function, Message, Context...,
+                                             meta::unknown_argument>) {  // it is `auto`
+    return std::type_identity<std::conditional_t<std::is_final_v<Function>, passed, state>>{};
   } else if constexpr (!callable_with<Function, Context&..., only_by_reference<state>, Message>) {
     return std::type_identity<state>{};
   } else if constexpr (callable_with<Function, Context&..., const state&, Message>) {

@@ -15,9 +15,59 @@ namespace casty::detail {
 template <class Message>
 concept names_reply_to = is_reply_to<std::remove_cv_t<decltype(Message::reply_to)>>;
 
+// True for a `reply_to`, also within a `std::optional` or a container.
+template <class Field>
+inline constexpr bool carries_reply_to = is_reply_to<Field>;
+template <template <class...> class Holder, class Reply, class... More>
+inline constexpr bool carries_reply_to<Holder<reply_to<Reply>, More...>> = true;
+
 template <class Message>
-concept expects_reply = !__is_trivially_copyable(Message) &&
-                        (names_reply_to<Message> || reply_owner<Message>::place.count > 0);
+struct reply_search;
+
+// Wider than `request`, because a reply can also be forgotten for a message that `ask` refuses.
+template <class Message>
+concept expects_reply = !__is_trivially_copyable(Message) && reply_search<Message>::finds();
+
+// The probe for a field, unless only a value of the field's own type initializes it.
+template <class Message, unsigned Position, class Probe,
+          class Own = meta::detail::initializer_at<Message, Position>>
+using probe_at = std::conditional_t<std::is_same_v<Own, meta::any_value>, Probe, Own>;
+
+template <class Field, class Message>
+concept is_asking_base =
+    __is_base_of(Field, Message) && (__is_same(Field, Message) || expects_reply<Field>);
+
+// As an initializer, it fits each field and base class of `Message` that has no `reply_to`.
+template <class Message>
+struct reply_search {
+  template <class Field>
+    requires(!carries_reply_to<Field> && !is_asking_base<Field, Message>)
+  operator Field() const&& noexcept {
+    __builtin_unreachable();
+  }
+
+  template <unsigned... Positions>
+  static consteval bool is_refused(std::integer_sequence<unsigned, Positions...> /*fields*/) {
+    return !meta::detail::fits_into<Message, probe_at<Message, Positions, reply_search>...> ||
+           reply_owner<Message>::place.count > 0;
+  }
+
+  static consteval bool finds() {
+    if constexpr (names_reply_to<Message> || carries_reply_to<Message> ||
+                  requires(Message& message) {
+                    requires is_reply_to<std::remove_cvref_t<decltype(message.reply_to())>>;
+                  }) {
+      return true;
+    } else if constexpr (!std::is_aggregate_v<Message>) {
+      return false;
+    } else if constexpr (has_uncountable_fields<Message>) {
+      // Behind a large array, the only sign of a `reply_to` is that it has no default.
+      return sizeof(Message) > meta::initializers_max && !__is_constructible(Message);
+    } else {
+      return is_refused(std::make_integer_sequence<unsigned, meta::initializer_count<Message>>{});
+    }
+  }
+};
 
 template <class Reply>
 std::type_identity<Reply> reply_type_in(const reply_to<Reply>&);
@@ -49,29 +99,68 @@ concept is_nothing = __is_same(Result, void) || __is_same(Result, task<void>);
 
 template <class Result, class Message>
 concept is_reply_for =
-    expects_reply<Message> &&
+    !__is_trivially_copyable(Message) &&
     converts_to_reply<typename final_result<Result>::type, typename expected_reply<Message>::type>;
 
-// Initializes every field of `Message`, but no base class.
-template <class Message>
-struct field_value {
-  template <class Field>
-    requires(!__is_base_of(Field, Message))
-  operator Field() const&& noexcept {
-    __builtin_unreachable();
-  }
-};
+template <class Type>
+concept is_quantity = std::is_arithmetic_v<Type> && !__is_same(Type, bool);
+
+template <class Value, class Reply>
+concept resembles = converts_to_reply<Value, Reply> || (is_quantity<Value> && is_quantity<Reply>);
 
 // A `reply_to` with another name takes a structured binding. `meta::field_at` can bind more fields,
 // but its headers are too expensive for every actor.
 inline constexpr unsigned bound_fields_max = 12;
 
+template <class Field, class Value>
+inline constexpr bool asks_for = false;
+template <class Reply, class Value>
+inline constexpr bool asks_for<reply_to<Reply>, Value> = resembles<Value, Reply>;
+
+template <class Value, class Message>
+struct unrelated_value {
+  template <class Field>
+    requires(!asks_for<Field, Value> && !__is_base_of(Field, Message))
+  operator Field() const&& noexcept {
+    __builtin_unreachable();
+  }
+};
+
+// True if a few values of type `Probe` initialize all fields that have no default.
+template <class Message, class Probe, class... Probes>
+inline constexpr bool is_made_of = sizeof...(Probes) < bound_fields_max;
+template <class Message, class Probe, class... Probes>
+  requires(sizeof...(Probes) < bound_fields_max && !meta::detail::fits_into<Message, Probes...>)
+inline constexpr bool is_made_of<Message, Probe, Probes...> =
+    is_made_of<Message, Probe, Probe, Probes...>;
+
+// True if a user may mean `Value` as the reply, although it has another meaning. Every handler that
+// returns its state needs this, so `is_made_of` spares most messages the cost of `reply_of`.
+template <class Value, class Message>
+concept looks_like_reply = !__is_trivially_copyable(Message) &&
+                           (asks_for<std::remove_cv_t<decltype(Message::reply_to)>, Value> ||
+                            (!names_reply_to<Message> && __is_aggregate(Message) &&
+                             !is_made_of<Message, unrelated_value<Value, Message>> &&
+                             resembles<Value, reply_of<Message>>));
+
+// Initializes every field of `Message`, but no base class, and no union, which may be anonymous.
+template <class Message>
+struct field_value {
+  template <class Field>
+    requires(!__is_base_of(Field, Message) && !__is_union(Field))
+  operator Field() const&& noexcept {
+    __builtin_unreachable();
+  }
+};
+
 template <class Message, unsigned... Positions>
 consteval bool can_bind(std::integer_sequence<unsigned, Positions...> /*initializers*/) {
-  // Parentheses do not spread their values over a built-in array.
-  return sizeof...(Positions) <= bound_fields_max && reply_in<Message>.count != 0 &&
-         !meta::detail::refuses_at<Message, field_value<Message>, 0> &&
-         __is_constructible(Message, meta::detail::initializer_at<Message, Positions>...);
+  // The binding of a tuple-like type need not give its fields. Parentheses do not spread their
+  // values over a built-in array, a base class or a union.
+  constexpr bool is_tuple_like = requires { std::tuple_size<Message>::value; };
+  return sizeof...(Positions) <= bound_fields_max && !is_tuple_like &&
+         reply_in<Message>.count != 0 &&
+         __is_constructible(Message, probe_at<Message, Positions, field_value<Message>>...);
 }
 
 template <class Message>

@@ -98,6 +98,6 @@ struct result_is_events_not_reply {
 template <class Result, class Message>
 concept events_look_like_reply = requires {
   typename std::remove_cvref_t<typename final_result<Result>::type>::value_type;
-} && is_reply_for<Result, Message>;
+} && looks_like_reply<typename final_result<Result>::type, Message>;
 
 }  // namespace casty::detail

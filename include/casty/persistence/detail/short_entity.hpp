@@ -130,7 +130,7 @@ class short_entity final
     const auto& function = detail::handler_at<rules::plan::template position<Message>>(
         this->parts_->on_command.handler_pack);
     if constexpr (std::is_void_v<typename form::parameter>) {
-      if constexpr (form::takes_context) {  // `behaviors::otherwise`
+      if constexpr (form::takes_context && !rules::template skips<Message>) {  // `otherwise`
         return function.handler(ctx);
       } else if constexpr (requires { function.handler(); }) {
         return function.handler();

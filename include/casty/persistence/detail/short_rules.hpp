@@ -123,6 +123,30 @@ struct context_of<Protocol, short_command<State, Context>> {
   using type = Context;
 };
 
+// Release 0.5 accepts an `otherwise` for an `actor_context`, and does not call it. That includes
+// `auto&`, because the body of such a lambda need not compile for an `entity_context`.
+template <class Protocol, class Handler>
+inline constexpr bool is_skipped_rest = false;
+template <class Protocol, class Handler>
+  requires(!std::is_invocable_v<const Handler&>)
+inline constexpr bool is_skipped_rest<Protocol, otherwise_t<Handler>> =
+    std::is_invocable_v<const Handler&, actor_context<Protocol>&>;
+
+// The tag of events has an `actor_context`, and allows each result.
+template <class Protocol, class State, class Context, class Handler>
+  requires is_skipped_rest<Protocol, otherwise_t<Handler>>
+struct described<Protocol, short_command<State, Context>, otherwise_t<Handler>>
+    : described_rest<Protocol, short_event<State>, Handler> {};
+
+template <class Protocol>
+struct otherwise_is_never_called {
+  template <class...>
+  [[deprecated(
+      "casty::behaviors::entity: an otherwise that takes actor_context& or auto& is never "
+      "called; take the entity_context or no parameter")]]
+  static constexpr void warning() {}
+};
+
 template <class Message>
 struct watch_traits {
   using listed = meta::type_list<>;
@@ -171,6 +195,9 @@ struct short_rules<State, Events, Commands, meta::type_list<Handlers...>> {
   using form_of = typename described<Commands, tag, Handler>::shape;
   template <class Message>
   using form = typename plan::template form<Message>;
+  static constexpr bool has_skipped_rest = meta::any_of<is_skipped_rest<Commands, Handlers>...>;
+  template <class Message>
+  static constexpr bool skips = is_skipped_rest<Commands, typename plan::template handler<Message>>;
 
   template <class Handler>
   static consteval auto check_arguments() {
@@ -202,6 +229,8 @@ struct short_rules<State, Events, Commands, meta::type_list<Handlers...>> {
       return check_watch<typename watch_traits<Message>::request>();
     } else if constexpr (hides_its_reply_to<Message>) {
       return complaint<entity_cannot_reach_the_reply_to_of, Message>{};
+    } else if constexpr (skips<Message> && !std::is_void_v<returned>) {
+      return complaint<entity_handler_may_take_only, Message, context, State>{};
     } else if constexpr (is_task<returned>) {
       return complaint<entity_handler_cannot_wait_use_call, Message>{};
     } else if constexpr (!serves_as<returned, wanted>) {
