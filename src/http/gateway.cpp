@@ -31,7 +31,9 @@ void http_gateway::add(std::string_view type, const std::vector<detail::http_rou
   detail::check_deadline(options.deadline);
   reject_if(!options.is_event_sourced && (options.requires_key || target.shards == nullptr),
             "a type that is not event-sourced has no keys, and is exposed by its sharded_ref");
-  parts_->requests.add(transformed(routes, [&](const detail::http_route& each) {
+  std::vector<detail::http_route> usable = routes;
+  std::erase_if(usable, [](const detail::http_route& each) { return each.ask_once == nullptr; });
+  parts_->requests.add(transformed(usable, [&](const detail::http_route& each) {
     return http::route{std::string(type), each, target, options,
                        wire::detail::make_forms(each.request.description, *each.request.names)};
   }));

@@ -21,6 +21,17 @@ stored_plan::stored_plan(const type_label& stored, const type_label& local, bool
 
 stored_plan::~stored_plan() = default;
 
+bool note_encoding(encoded_by& known, encoded_by chosen, std::string_view type) {
+  if (known != encoded_by::nothing && known != chosen) {
+    throw error(errc::bad_argument,
+                "one source of the program encodes std::" + std::string(type) +
+                    " with casty/wire/std_types.hpp, and another one with functions for cereal; "
+                    "include the same headers in both");
+  }
+  known = chosen;
+  return true;
+}
+
 void throw_unreadable(const type_label& stored, const type_label& expected) {
   if (stored.version > expected.version) {
     throw error(errc::schema_mismatch,

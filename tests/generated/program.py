@@ -18,15 +18,17 @@ bool differs(const char* field) {
 }
 
 template <class Struct>
-bool round_trip(Struct (*make)(int), [[maybe_unused]] bool (*same)(const Struct&, const Struct&)) {
+bool round_trip([[maybe_unused]] Struct (*make)(int),
+                [[maybe_unused]] bool (*same)(const Struct&, const Struct&)) {
   namespace wire = casty::wire;
   for (int n = 1; n <= 4; ++n) {  // each container has each of its four sizes
     wire::byte_buffer bytes;
-    wire::encode_stored(bytes, make(n));
-    if constexpr (wire::serializable<Struct>) {  // otherwise encoding has given the error
+    if constexpr (wire::serializable<Struct>) {
+      wire::encode_stored(bytes, make(n));
       const Struct read = wire::decode_stored<Struct>(wire::label_of<Struct>, bytes.view());
       if (!same(make(n), read)) return false;
     } else {
+      (void)wire::decode<Struct>(bytes.view());  // gives the error
       return differs("the result of wire::serializable");
     }
   }

@@ -20,6 +20,9 @@ namespace std_types_test {
 namespace wire = casty::wire;
 using casty::from_json, casty::to_json;
 
+struct Switches {
+  std::bitset<5> closed;
+};
 struct Signal {
   std::bitset<3> lines;
   std::complex<float> gain;
@@ -37,6 +40,19 @@ TEST_CASE("wire/std_types: a bitset and a complex number are arrays") {
   CHECK(signal.lines == 3);
   CHECK(signal.gain.imag() == -2);
   CHECK(to_json(signal) == json);
+}
+
+TEST_CASE("wire/std_types: a type cannot have two encodings in one program") {
+  using wire::detail::encoded_by, wire::detail::encoding_of;
+  wire::byte_buffer bytes;
+
+  wire::encode(bytes, Switches());
+
+  CHECK(encoding_of<std::bitset<5>> == encoded_by::functions);
+  CHECK(encoding_of<std::bitset<3>> == encoded_by::std_types);
+  CHECK_THROWS_AS(
+      wire::detail::note_encoding(encoding_of<std::bitset<3>>, encoded_by::functions, "bitset<3>"),
+      casty::error);
 }
 
 #if defined(__cpp_lib_expected)

@@ -346,7 +346,11 @@ broadcast_ref<Protocol> clustered_actor_system::spawn(broadcasted_behavior<Proto
       throw error(errc::bad_name, "a broadcast needs a name, which is the same on all nodes");
     }
     const actor_ref<Protocol> actor = spawn(std::move(local.local), name, options);
-    const service_key<Protocol> key("broadcast " + std::string(name));
+    // Unlike the key of a program, this one is shared for every protocol.
+    detail::register_protocol(detail::protocol_tag<Protocol>{});
+    const detail::shared<detail::key_record> record(
+        detail::make_key("broadcast " + std::string(name), detail::identity_of<Protocol>()));
+    const auto key = detail::service_access::make_key<Protocol>(record.get());
     receptionist(*this).register_service(key, actor);
     const detail::actor_handle own = detail::spawn_internal(
         detail::services_of(*this), detail::broadcaster_of(std::string(name), key, actor), {}, {});

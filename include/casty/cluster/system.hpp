@@ -22,6 +22,7 @@
 #include "casty/cluster/members.hpp"
 #include "casty/cluster/options.hpp"  // IWYU pragma: export
 #include "casty/remote/detail/protocol_descriptor.hpp"
+#include "casty/remote/detail/reachability.hpp"
 #include "casty/remote/detail/remote_node.hpp"
 
 namespace casty {
@@ -77,45 +78,6 @@ class lookup_request_of final : public lookup_request {
  private:
   reply_to<actor_ref<Protocol>> asker_;
 };
-
-// The diagnostic for the first message that cannot be sent.
-template <class Protocol, class... Messages>
-consteval auto unsendable_among(meta::type_list<Messages...>) {
-  if constexpr (wire::detail::marked_local<Protocol>) {
-    return wire::detail::flaw_at<Protocol, 0, marked_as_local<Protocol>>{};
-  } else {
-    return wire::detail::first_flaw_among<wire::detail::flaw<Messages, wire::detail::to_node>...>();
-  }
-}
-template <class Protocol>
-using unsendable_message_of = decltype(detail::unsendable_among<Protocol>(messages_of<Protocol>{}));
-template <class Protocol>
-inline constexpr bool is_sendable =
-    std::is_same_v<unsendable_message_of<Protocol>, wire::detail::no_flaw>;
-
-// True if other nodes can look up actors of this protocol. Protocols for use within a node need not
-// fulfill this.
-template <class Protocol>
-inline constexpr bool can_be_found = is_sendable<Protocol> && wire::detail::has_a_name<Protocol>;
-
-// Called by a `spawn` with a name. Registers the protocol when the program starts. All nodes of a
-// program therefore know the protocol if one source file spawns such an actor and includes this
-// header.
-template <class Protocol>
-struct described_protocol {
-  described_protocol() {
-    if constexpr (can_be_found<Protocol>) {
-      detail::describe_protocol(wire::detail::descriptor_of<Protocol>());
-    }
-  }
-  static const described_protocol at_start;
-};
-template <class Protocol>
-const described_protocol<Protocol> described_protocol<Protocol>::at_start;
-template <class Protocol>
-void register_protocol(protocol_tag<Protocol> /*protocol*/) noexcept {
-  (void)&described_protocol<Protocol>::at_start;
-}
 
 }  // namespace detail
 

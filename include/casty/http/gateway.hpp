@@ -107,6 +107,9 @@ class http_gateway {
       exposed_message_needs_a_reply_to<Message>::see();
     } else if constexpr (!std::is_void_v<detail::route_complaint<Message>>) {
       detail::route_complaint<Message>::see();
+    } else if constexpr (detail::omits_reply<Message>) {
+      detail::warn<reply_to_is_not_adapted<Message>>();
+      return {};
     } else {
       return detail::typed_route<Protocol, Message>::template make<HasPlainAsk>();
     }

@@ -10,6 +10,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "casty/core/detail/warning.hpp"
 #include "casty/core/error.hpp"
 #include "casty/wire/archive.hpp"
 #include "casty/wire/bytes.hpp"
@@ -102,7 +103,7 @@ struct stored_plan {
 }  // namespace detail
 
 template <class Type>
-  requires serializable<Type> || sendable<Type>
+  requires serializable<Type> || detail::describable<Type>
 inline constexpr type_label label_of{detail::label_name_of<Type>, version_of<Type>,
                                      description_of<Type>};
 // A part of such a type has no portable name. `sizeof` gives the error that names the field.
@@ -166,9 +167,12 @@ void encode(byte_buffer& to, const Type& value) {
 /// cycles and long chains.
 template <class Type>
 void encode_stored(byte_buffer& to, const Type& value) {
-  if constexpr (!serializable<Type>) {
+  if constexpr (!detail::writable<Type>) {
     decltype(explain(detail::flaw<Type>{}))::see();
   } else {
+    if constexpr (!serializable<Type>) {
+      casty::detail::warn<cannot_be_read_back<decltype(explain(detail::flaw<Type>{}))>>();
+    }
     detail::encode_with(to, value, detail::origin::storage);
   }
 }

@@ -55,12 +55,12 @@ struct innermost<nested<Type, Place, FieldType>> : innermost<FieldType> {};
 template <class FieldType, class... Reasons>
 concept caused_by = (std::is_same_v<typename innermost<FieldType>::type, Reasons> || ...);
 
-// Compares names, because the headers of these types are expensive.
-template <class FieldType, class Type = typename innermost<FieldType>::type>
-concept caused_by_std_type = meta::detail::pretty<Type>().starts_with("std::") &&
-                             (meta::type_name<Type>.starts_with("bitset<") ||
-                              meta::type_name<Type>.starts_with("complex<") ||
-                              meta::type_name<Type>.starts_with("expected<"));
+// A type of std_types.hpp. Compares names, because the headers of these types are expensive.
+template <class Type>
+concept optional_std_type = meta::detail::pretty<Type>().starts_with("std::") &&
+                            (meta::type_name<Type>.starts_with("bitset<") ||
+                             meta::type_name<Type>.starts_with("complex<") ||
+                             meta::type_name<Type>.starts_with("expected<"));
 
 }  // namespace wire::detail
 
@@ -110,7 +110,7 @@ struct cannot_be_serialized<Type, Place, FieldType> : detail::diagnostic {
 };
 
 template <class Type, class Place, class FieldType>
-  requires wire::detail::caused_by_std_type<FieldType>
+  requires wire::detail::optional_std_type<typename wire::detail::innermost<FieldType>::type>
 struct cannot_be_serialized<Type, Place, FieldType> : detail::diagnostic {
   static_assert(detail::is_free_of<cannot_be_serialized>,
                 "casty::wire: a field cannot be serialized, because its standard type has no "
@@ -152,6 +152,17 @@ struct accessor_is_read_only : detail::diagnostic {
                 "casty::wire: a field cannot be read, because its accessor for Boost.Hana returns "
                 "a copy or a constant; write `[](auto& self) -> auto& { ... }`, or specialize "
                 "casty::stored_as for the class");
+};
+
+/// Warning for `wire::encode_stored` with a type that can only be written. `Reason` is the
+/// diagnostic that decoding would give.
+template <class Reason>
+struct cannot_be_read_back {
+  template <class...>
+  [[deprecated(
+      "casty::wire::encode_stored: the type has a const field, only a save or only getters, so it "
+      "cannot be read back; make it readable, or call wire::encode")]]
+  static constexpr void warning() {}
 };
 
 /// Warning for a container whose comparator or hash function has a state. Only the elements are

@@ -2,7 +2,8 @@
 /// A `casty::stored_as` for `std::bitset`, `std::complex` and, with C++23, `std::expected`.
 ///
 /// No other header includes this one, so a program may have its own specializations instead. A type
-/// that has functions for cereal keeps them, and its bytes.
+/// that has functions for cereal keeps them, and its bytes. A program does not start if only some
+/// of its sources see those functions.
 ///
 /// Includes cereal.
 #pragma once
@@ -21,16 +22,27 @@
 #endif
 
 #include "casty/meta/copyable.hpp"
+#include "casty/wire/detail/one_encoding.hpp"
 #include "casty/wire/probing.hpp"
 #include "casty/wire/schema.hpp"
 
 namespace casty {
+
+namespace wire::detail {
+
+template <class Type>
+void note_std_type() noexcept {
+  (void)&encoding_note<Type, encoded_by::std_types>;
+}
+
+}  // namespace wire::detail
 
 /// One `bool` for each bit, from bit 0. The schema contains the number of bits.
 template <std::size_t Count>
   requires(!wire::known_to_cereal<std::bitset<Count>>)
 struct stored_as<std::bitset<Count>> {
   static std::array<bool, Count> to_stored(const std::bitset<Count>& bits) noexcept {
+    wire::detail::note_std_type<std::bitset<Count>>();
     std::array<bool, Count> flags = {};
     for (std::size_t at = 0; at != Count; ++at) {
       flags[at] = bits[at];
@@ -38,6 +50,7 @@ struct stored_as<std::bitset<Count>> {
     return flags;
   }
   static std::bitset<Count> from_stored(const std::array<bool, Count>& flags) noexcept {
+    wire::detail::note_std_type<std::bitset<Count>>();
     std::bitset<Count> bits;
     for (std::size_t at = 0; at != Count; ++at) {
       bits[at] = flags[at];
@@ -56,9 +69,11 @@ template <class Number>
   requires(!wire::known_to_cereal<std::complex<Number>>)
 struct stored_as<std::complex<Number>> {
   static std::array<Number, 2> to_stored(const std::complex<Number>& number) {
+    wire::detail::note_std_type<std::complex<Number>>();
     return {number.real(), number.imag()};
   }
   static std::complex<Number> from_stored(const std::array<Number, 2>& parts) {
+    wire::detail::note_std_type<std::complex<Number>>();
     return {parts[0], parts[1]};
   }
 };
@@ -108,6 +123,7 @@ struct stored_as<std::expected<Value, Error>> {
   using expected = std::expected<Value, Error>;
 
   static stored to_stored(const expected& outcome) {
+    wire::detail::note_std_type<expected>();
     if (!outcome.has_value()) {
       return error_part{outcome.error()};
     }
@@ -118,6 +134,7 @@ struct stored_as<std::expected<Value, Error>> {
     }
   }
   static expected from_stored(stored parts) {
+    wire::detail::note_std_type<expected>();
     if (parts.index() == 1) {
       return expected(std::unexpect, std::move(std::get<1>(parts).content));
     }

@@ -1,5 +1,6 @@
-// expect: casty::http_gateway: the adaptation for Boost.Hana leaves out the request's reply_to
-// expect-note: reply_to_is_not_adapted<Find>
+// expect: reply_to_is_not_adapted*Find*leaves out the request's reply_to
+// lines: g++ 25 clang 30
+// flags: -Werror=deprecated-declarations
 #include <boost/hana/adapt_struct.hpp>
 
 #include "casty/http/gateway.hpp"

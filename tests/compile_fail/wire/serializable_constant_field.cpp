@@ -11,6 +11,4 @@ struct Named {
 #endif
 };
 
-void store(casty::wire::byte_buffer& to, const Named& value) {
-  casty::wire::encode_stored(to, value);
-}
+Named restore(casty::byte_view from) { return casty::wire::decode<Named>(from); }

@@ -13,6 +13,4 @@ BOOST_HANA_ADAPT_ADT(Value, (id, [](auto& self) -> auto& { return self.id; }));
 BOOST_HANA_ADAPT_ADT(Value, (id, [](const Value& self) { return self.id; }));
 #endif
 
-void store(casty::wire::byte_buffer& to, const Value& value) {
-  casty::wire::encode_stored(to, value);
-}
+Value restore(casty::byte_view from) { return casty::wire::decode<Value>(from); }

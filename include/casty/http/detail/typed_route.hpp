@@ -18,13 +18,14 @@
 
 namespace casty {
 
-// diagnostic
-/// Diagnostic for an exposed request whose adaptation for Boost.Hana does not list its `reply_to`.
+/// Warning for an exposed request whose adaptation for Boost.Hana does not list its `reply_to`.
 template <class Request>
-struct reply_to_is_not_adapted : detail::diagnostic {
-  static_assert(detail::is_free_of<reply_to_is_not_adapted>,
-                "casty::http_gateway: the adaptation for Boost.Hana leaves out the request's "
-                "reply_to; add that field to the list");
+struct reply_to_is_not_adapted {
+  template <class...>
+  [[deprecated(
+      "casty::http_gateway: the adaptation for Boost.Hana leaves out the request's reply_to, so "
+      "the request gets no route; add that field to the list")]]
+  static constexpr void warning() {}
 };
 
 }  // namespace casty
@@ -68,7 +69,7 @@ struct http_route {
 
   named_schema request;  // its `reply_to` has the names of the reply
   bool has_verdict;
-  sender ask_once;
+  sender ask_once;     // null if the request gets no route
   sender ask_plainly;  // may be null
 };
 
@@ -90,9 +91,7 @@ concept omits_reply = wire::adapted_for_hana<Message> && request<Message> &&
 
 template <class Message>
 auto find_route_complaint() {
-  if constexpr (omits_reply<Message>) {
-    return std::type_identity<reply_to_is_not_adapted<Message>>{};
-  } else if constexpr (wire::sendable<Message> && wire::derived_layout<Message>) {
+  if constexpr (wire::sendable<Message> && wire::derived_layout<Message>) {
     return wire::detail::find_json_complaint<Message, decltype(detail::exposed_parts(
                                                           wire::members<Message>{}))>();
   } else {

@@ -70,9 +70,12 @@ class short_entity final
 
  private:
   template <class Message>
+  using result_for = typename rules::template form<Message>::result;
+
+  template <class Message>
   [[nodiscard]] static constexpr command_handler handler_of() noexcept {
     command_handler made{&decide<Message>, nullptr, true, nullptr, meta::type_name<Message>};
-    if constexpr (wire::detail::replied_by_entity<Message>) {
+    if constexpr (wire::detail::replied_by_entity<Message, result_for<Message>>) {
       made.ask_of = [](const void* message) {
         return reply_access::ask_of(
             wire::detail::reply_member(*static_cast<const Message*>(message)));
@@ -99,7 +102,11 @@ class short_entity final
       if (detail::end_call(base, message.key)) {
         self.call(ctx, message);
       }
-    } else if constexpr (!wire::detail::replied_by_entity<Message>) {
+    } else if constexpr (!wire::detail::replied_by_entity<Message, result_for<Message>>) {
+      if constexpr (wire::detail::lists_reply<Message> &&
+                    !std::is_void_v<typename rules::template form<Message>::parameter>) {
+        detail::warn<inherited_reply_is_not_returned<Message>>();
+      }
       self.call(ctx, message);
     } else {
       using reply_type = reply_of<Message>;
@@ -108,7 +115,7 @@ class short_entity final
       using declared = std::conditional_t<wire::detail::has_constant_reply<Message>,
                                           const reply_to<reply_type>, reply_to<reply_type>>;
       const taken_reply<reply_type> asker(const_cast<declared&>(field));
-      if constexpr (std::is_void_v<typename rules::template form<Message>::result>) {
+      if constexpr (std::is_void_v<result_for<Message>>) {
         self.call(ctx, message);
         asker.tell(done{});
       } else {

@@ -86,11 +86,21 @@ struct entity_cannot_reach_the_reply_to_of : detail::diagnostic {
                 "the request's reply_to; list all fields in BOOST_HANA_ADAPT_STRUCT");
 };
 
+/// Warning for a handler without a result, whose adapted request inherits its `reply_to`.
+template <class Request>
+struct inherited_reply_is_not_returned {
+  template <class...>
+  [[deprecated(
+      "casty::behaviors::entity: the entity sends no reply for this handler, because the request "
+      "inherits its reply_to; return the reply, even if it is casty::done{}")]]
+  static constexpr void warning() {}
+};
+
 namespace detail {
 
-template <class Message>
+template <class Message, class Result>
 concept hides_its_reply_to =
-    wire::detail::replied_by_entity<Message> && !wire::detail::has_reply_member<Message>;
+    wire::detail::replied_by_entity<Message, Result> && !wire::detail::has_reply_member<Message>;
 
 // Tags, as in entity_handlers.hpp. The functions below check the results.
 template <class State>
@@ -223,11 +233,11 @@ struct short_rules<State, Events, Commands, meta::type_list<Handlers...>> {
   template <class Message, class Calls>
   static consteval auto check_message() {
     using returned = std::remove_cvref_t<typename form<Message>::result>;
-    using wanted = std::conditional_t<wire::detail::replied_by_entity<Message>,
+    using wanted = std::conditional_t<wire::detail::replied_by_entity<Message, returned>,
                                       typename reply_or_none<Message>::type, void>;
     if constexpr (is_watch<Message>) {
       return check_watch<typename watch_traits<Message>::request>();
-    } else if constexpr (hides_its_reply_to<Message>) {
+    } else if constexpr (hides_its_reply_to<Message, returned>) {
       return complaint<entity_cannot_reach_the_reply_to_of, Message>{};
     } else if constexpr (skips<Message> && !std::is_void_v<returned>) {
       return complaint<entity_handler_may_take_only, Message, context, State>{};

@@ -42,10 +42,17 @@ concept lacks_default =
     requires { typename std::bool_constant<detail::can_be_constant<Message>()>; } &&
     !requires { typename std::bool_constant<detail::reads_default<Message, Position>()>; };
 
+// If its schema does not show an inherited `reply_to`, a request is stored like any other message,
+// and the sender passes its base class as one value.
+template <class Message>
+concept stored_as_request = request<Message> && (!wire::detail::inherits_reply<Message> ||
+                                                 wire::detail::lists_reply<Message>);
+
 struct delivery_writer {
   template <class Message>
   [[nodiscard]] static consteval bool can_store() {
-    if constexpr (request<Message> && wire::sendable<Message> && wire::derived_layout<Message>) {
+    if constexpr (stored_as_request<Message> && wire::sendable<Message> &&
+                  wire::derived_layout<Message>) {
       return is_deliverable_field<wire::members<Message>>;
     } else {
       return wire::detail::storable<Message>;
@@ -57,7 +64,7 @@ struct delivery_writer {
     if constexpr (std::is_same_v<meta::type_list<Message>,
                                  meta::type_list<std::remove_cvref_t<Fields>...>>) {
       return detail::store_message(fields...);
-    } else if constexpr (request<Message>) {
+    } else if constexpr (stored_as_request<Message>) {
       reply_to<reply_of<Message>> nobody = ignored;
       return detail::store_message(
           detail::entity_request<Message>(nobody, std::forward<Fields>(fields)...));

@@ -20,7 +20,8 @@ inline constexpr unsigned listed_reply_at =
 /// A request whose adaptation for Boost.Hana has an accessor for its `reply_to`.
 template <class Request>
 concept lists_reply =
-    adapted_for_hana<Request> && (listed_reply_at<Request> < member_count<Request>) &&
+    request<Request> && adapted_for_hana<Request> &&
+    (listed_reply_at<Request> < member_count<Request>) &&
     std::is_same_v<typename adapted_field<Request, listed_reply_at<Request>>::result,
                    reply_to<reply_of<Request>>&>;
 
@@ -48,10 +49,14 @@ concept has_constant_reply =
     !lists_reply<Request> &&
     std::is_const_v<meta::at<meta::fields<Request>, casty::detail::reply_at<Request>>>;
 
-/// A request whose handler in `behaviors::entity` returns the reply. Without an adaptation, the
-/// handler itself uses an inherited `reply_to`.
+/// A request that has its `reply_to` from a base class.
 template <class Message>
+concept inherits_reply = request<Message> && casty::detail::reply_in<Message>.count == 0;
+
+/// True if `behaviors::entity` sends the `Result` of a handler as the reply. A handler without a
+/// result uses an inherited `reply_to` itself, as it had to in release 0.5.
+template <class Message, class Result>
 concept replied_by_entity =
-    request<Message> && (casty::detail::reply_in<Message>.count == 1 || lists_reply<Message>);
+    request<Message> && !(inherits_reply<Message> && std::is_void_v<Result>);
 
 }  // namespace casty::wire::detail

@@ -22,6 +22,7 @@
 #include "casty/wire/archive_classes.hpp"
 #include "casty/wire/detail/class_versions.hpp"
 #include "casty/wire/detail/object_tracker.hpp"
+#include "casty/wire/detail/one_encoding.hpp"
 #include "casty/wire/detail/polymorphic.hpp"
 #include "casty/wire/detail/special_types.hpp"
 #include "casty/wire/diagnostics.hpp"
@@ -124,6 +125,9 @@ void process_converted_numbers(Archive& archive, Numbers& numbers) {
 // Deferred data follows the outermost class with its own functions, which may be moved afterwards.
 template <class Archive, class Value>
 void process_opaque(Archive& archive, Value& value) {
+  if constexpr (optional_std_type<std::remove_const_t<Value>>) {
+    (void)&encoding_note<std::remove_const_t<Value>, encoded_by::functions>;
+  }
   const own_function_scope scope(archive.functions());
   const auto start = archive.tracker().now();
   detail::call_function(archive, value);

@@ -1,0 +1,99 @@
+#include "casty/remote/detail/reachability.hpp"
+
+#include <map>
+#include <type_traits>
+#include <variant>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+#include "casty/cluster/broadcast.hpp"
+#include "casty/runtime/receptionist.hpp"
+#include "support/adapted_types.hpp"
+#include "support/cluster_world.hpp"
+#include "support/simulated_members.hpp"
+
+// tests/compile_fail checks the warning.
+template <class Protocol>
+  requires std::is_class_v<Protocol>
+struct casty::protocol_stays_local<Protocol> {
+  template <class...>
+  static constexpr void warning() {}
+};
+
+namespace reachability_test {
+
+namespace behaviors = casty::behaviors;
+namespace simulation = casty::simulation;
+using casty::detail::was_local;
+
+struct Printed {
+  template <class Writer>
+  void serialize(Writer& writer) const {
+    writer.write_number(1);
+  }
+};
+struct Print {
+  std::map<int, casty::actor_ref<Printed>> printers;
+};
+struct Notify {
+  std::variant<int, casty::actor_ref<int>> listener;
+};
+struct Shared : casty::protocol<Notify> {
+  static constexpr bool casty_local = false;
+};
+struct Listed {
+  std::vector<casty::actor_ref<int>> listeners;
+  casty::reply_to<std::map<int, int>> reply_to;
+};
+
+static_assert(was_local<adapted::Order> && was_local<adapted::Find> && !was_local<Listed>);
+
+struct State {
+  std::map<unsigned, casty::broadcast_ref<Notify>> broadcasts;
+  int received = 0;
+};
+
+template <class Protocol>
+void offer(simulation::node& node, const char* name) {
+  const auto actor =
+      node.system().spawn(behaviors::receive<Protocol>(behaviors::ignore<Notify>), name);
+  casty::receptionist(node.system()).register_service(casty::service_key<Protocol>(name), actor);
+}
+
+void start(simulation::node& node, State& state) {
+  offer<Notify>(node, "local");
+  offer<Shared>(node, "shared");
+  const auto count = [&state](const Notify&) { ++state.received; };
+  state.broadcasts.emplace(
+      node.number(),
+      node.system().spawn(behaviors::broadcasted(behaviors::receive<Notify>(count)), "all"));
+}
+
+TEST_CASE("remote/detail/reachability: a service that 0.5 kept local is shared on request") {
+  support::on_formed_clusters<State>(3, start, [](simulation::cluster& c, const State& /*state*/) {
+    const casty::receptionist desk(c[0].system());
+
+    CHECK(desk.find(casty::service_key<Notify>("local")).get().size() == 1);
+    CHECK(desk.find(casty::service_key<Shared>("shared")).get().size() == 3);
+  });
+}
+
+TEST_CASE("remote/detail/reachability: a broadcast of such a protocol reaches each node") {
+  support::on_formed_clusters<State>(3, start, [](simulation::cluster& c, const State& state) {
+    state.broadcasts.at(0).tell(Notify{1});
+    c.run_for(casty::duration::seconds(1));
+
+    CHECK(state.received == 3);
+  });
+}
+
+TEST_CASE("remote/detail/reachability: a name compiles no function that 0.5 left alone") {
+  const support::cluster_world world(1);
+
+  world[0].spawn(behaviors::receive<Print>(behaviors::ignore<Print>), "printer");
+
+  CHECK(casty::detail::description_of(casty::detail::identity_of<Print>()) == nullptr);
+}
+
+}  // namespace reachability_test
