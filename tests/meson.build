@@ -108,6 +108,8 @@ unit_tests = {
     'runtime/log.cpp',
     'runtime/mailboxes.cpp',
     'runtime/actor/stash.cpp',
+    'runtime/actor/stash_model.cpp',
+    'runtime/messaging/urgent_messages_combined.cpp',
     'runtime/messaging/urgent_messages.cpp',
     'runtime/memory.cpp',
     'runtime/messages.cpp',
@@ -152,6 +154,7 @@ unit_tests = {
     'examples/on_test_system.cpp',
   ],
   'observe': [
+    'observe/actor_survey.cpp',
     'observe/event_text.cpp',
     'observe/findings.cpp',
     'observe/local_server.cpp',
@@ -381,6 +384,7 @@ unit_tests = {
     'ddata/shard/shard_state.cpp',
     'ddata/shard/shard_state_subscribers.cpp',
     'ddata/topic.cpp',
+    'ddata/topic_urgent.cpp',
   ],
   'workload': ['simulation/workload.cpp'],
   'consensus': [
