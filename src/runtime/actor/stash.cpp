@@ -80,6 +80,13 @@ void unstash_all(cell* actor) noexcept {
   }
 }
 
+void unstash_for_resume(cell* actor) noexcept {
+  const mailbox_front* const front = find_front(actor);
+  if (front != nullptr && front->current_position != 0) {
+    unstash(actor, 1);
+  }
+}
+
 void unstash_for_restart(cell* actor) noexcept {
   envelope_queue ordinary;
   release_stashed(actor, SIZE_MAX, &ordinary);

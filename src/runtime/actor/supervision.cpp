@@ -234,6 +234,7 @@ void worker::decide(cell* actor, const std::exception_ptr& failure) noexcept {
       case directive::resume:
         if (actor->operations != nullptr && actor->rare->restart == nullptr) {
           log_resume(system, actor, *interceptor, failure);
+          unstash_for_resume(actor);
           return;
         }
         escalates = false;

@@ -10,8 +10,7 @@
 ///  2. A turn may hold a part of the mailbox. So code that changes the front during a turn sets the
 ///     flag `yielding`, and the end of the turn calls `put_first`.
 ///  3. A message gets a position when it first leaves the stash for the front, and keeps it if it
-///  is
-///     stashed again. So all messages with a position are older than those in `rare_data::stash`.
+///     is stashed again. So messages with a position are older than those in `rare_data::stash`.
 #pragma once
 
 #include <cstdint>

@@ -83,6 +83,35 @@ TEST_CASE("runtime/actor/stash: jobs keep their order if releases overlap or are
   CHECK(run.finish() == then_jobs({}, 10));
 }
 
+TEST_CASE("runtime/actor/stash: a resumed actor gets the next job in place of a failed one") {
+  bench run;
+  const auto picky = behaviors::with_state<Shop>(
+      false,
+      [&run](casty::actor_context<Shop>& ctx, const bool& is_open, Job m) {
+        if (!is_open) {
+          ctx.stash(m);
+        } else if (m.number < 3) {
+          throw std::runtime_error("a bad job");
+        } else {
+          run.seen.push_back(m.number);
+        }
+      },
+      [](casty::actor_context<Shop>& ctx, bool& is_open, Offer m) {
+        is_open = true;
+        ctx.unstash(m.released);
+      });
+  const auto resumes = [](const std::exception&) { return casty::directive::resume; };
+  const auto ref = run.system.spawn(
+      behaviors::supervise(picky, casty::one_for_one_strategy{.decider = resumes}));
+  send_jobs(ref, 5);
+  run.system.run();
+
+  ref.tell(Offer{1, 1});
+  ref.tell(Job{0});  // fails too, but was not released
+
+  CHECK(run.finish() == Numbers{3});
+}
+
 TEST_CASE("runtime/actor/stash: another message does not get the place of a released one") {
   bench run;
 
