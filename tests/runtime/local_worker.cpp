@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <future>
 #include <optional>
 #include <stdexcept>
 #include <string>
@@ -213,6 +214,20 @@ TEST_CASE_FIXTURE(Gui, "runtime/local_worker: a spawn refuses a worker that it c
   CHECK(error_of([&] { system.spawn(view(), {}, stale); }) == errc::bad_argument);
   CHECK(error_of([&] { system.spawn(view(), {}, both); }) == errc::bad_argument);
   CHECK(error_of([&] { other.spawn(view(), {}, {.on = &gui}); }) == errc::bad_argument);
+}
+
+TEST_CASE("runtime/local_worker: the log reports a worker that no loop runs") {
+  std::promise<std::string> warning;
+  const auto keep = [&warning](const casty::log_entry& entry) {
+    warning.set_value(std::string(entry.text));
+  };
+  casty::actor_system system({.workers = 1, .log = casty::log_level::warning, .log_to = keep});
+  const casty::local_worker gui(system);
+
+  const auto actor = system.spawn(view(), "view", {.on = &gui});
+
+  CHECK(warning.get_future().get().starts_with("a local_worker has work, but no loop has run it"));
+  CHECK(runs_on_caller(system, actor));
 }
 
 }  // namespace local_runs

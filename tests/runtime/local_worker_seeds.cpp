@@ -37,6 +37,23 @@ TEST_CASE("runtime/local_worker: a test system runs the worker, in virtual time"
   });
 }
 
+TEST_CASE("runtime/local_worker: a game loop on a test system sees timers and other workers") {
+  support::under_seeds<int>([](casty::testkit::test_system& system, int& count) {
+    casty::local_worker game(system);
+    const auto actor = system.spawn(view(), "view", {.on = &game});
+    system.spawn(view()).tell(
+        Call{[&](Context& ctx) { ctx.schedule("tick", actor, counting(count), 19ms); }});
+
+    int frames = 0;
+    for (; count == 0 && frames < 100; ++frames) {
+      game.run_for(2ms);
+    }
+
+    CHECK(count == 1);
+    CHECK(frames >= 10);
+  });
+}
+
 TEST_CASE("runtime/local_worker: its end stops the descendants, and notifies a watcher") {
   const auto test = [](casty::testkit::test_system& system, int& count) {
     auto gui = std::make_unique<casty::local_worker>(system);

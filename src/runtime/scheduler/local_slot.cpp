@@ -18,6 +18,8 @@ constexpr duration stop_timeout_min = duration::seconds(2);
 // The budget of the runs that casty starts itself, as long as a turn on a shared worker.
 constexpr duration served_budget = duration::milliseconds(1);
 constexpr duration wake_retry_interval = duration::milliseconds(100);
+// Work that waits this long for the first run suggests that the program has no loop for it.
+constexpr duration first_run_patience = duration::seconds(5);
 // Turns take no virtual time, so each one counts with this time against a budget.
 constexpr std::int64_t stepped_turn_ns = 1000;
 constexpr std::int64_t stepped_turns_max = 1'000'000;
@@ -107,8 +109,12 @@ std::int64_t local_slot::next_alarm() const noexcept {
   if (is_run_by_timekeeper()) {
     return inbox_.due_at;
   }
-  const bool may_wake = tenant_.wake != nullptr && !tenant_.is_woken;
-  return may_wake ? std::max(inbox_.due_at.load(), tenant_.retry_at) : INT64_MAX;
+  const std::int64_t due = inbox_.due_at;
+  if (tenant_.wake == nullptr) {
+    return tenant_.may_lack_loop ? (duration::nanoseconds(due) + first_run_patience).count()
+                                 : INT64_MAX;
+  }
+  return tenant_.is_woken ? INT64_MAX : std::max(due, tenant_.retry_at);
 }
 
 void local_slot::settle() noexcept {
@@ -174,8 +180,13 @@ void local_slot::on_alarm(worker& timekeeper) noexcept {
     timekeeper.timers.set(alarm_);
   } else if (is_run_by_timekeeper()) {
     run_once(lock, served_budget, tenant_.state == phase::orphaned);
-  } else {
+  } else if (tenant_.wake != nullptr) {
     call_wake(lock);
+  } else {
+    tenant_.may_lack_loop = false;
+    log_unlocked(lock, inbox_, log_level::warning,
+                 "a local_worker has work, but no loop has run it; set its option wake, or call "
+                 "run_for or run");
   }
 }
 
@@ -267,11 +278,7 @@ bool local_slot::run_for(std::uint64_t id, duration budget) {
   }
   refuse_system_thread();
   if (is_stepped_) {
-    auto turns = std::clamp<std::int64_t>(budget.count() / stepped_turn_ns, 1, stepped_turns_max);
-    while (turns != 0 && id_ == id && !worker_->system.is_killed && step()) {
-      --turns;
-    }
-    return turns == 0 && id_ == id && has_work();
+    return step_for(id, budget);
   }
   slot_lock lock(mutex_);
   if (id_ == id && tenant_.thread == nullptr && tenant_.state != phase::orphaned) {
@@ -290,6 +297,7 @@ bool local_slot::run_for(std::uint64_t id, duration budget) {
     return false;
   }
   tenant_.is_woken = false;
+  tenant_.may_lack_loop = false;
   polling_thread_ = tenant_.wake == nullptr ? tenant_.thread.get() : nullptr;
   if (is_running() || !is_due()) {
     settle();
@@ -314,6 +322,21 @@ void local_slot::run(std::uint64_t id) {
     return id_ != id || !is_own_thread();
   };
   loop_thread::of_caller()->serve_until(is_over, duration::max());
+}
+
+// An idle call lets the budget pass in virtual time. Otherwise a loop that waits for a timer, or
+// for an actor of another worker, would never end.
+bool local_slot::step_for(std::uint64_t id, duration budget) noexcept {
+  const auto turns_max =
+      std::clamp<std::int64_t>(budget.count() / stepped_turn_ns, 1, stepped_turns_max);
+  std::int64_t turns = 0;
+  while (turns != turns_max && id_ == id && !worker_->system.is_killed && step()) {
+    ++turns;
+  }
+  if (turns == 0 && !worker::is_worker_thread()) {
+    step_until_stopped(id, std::max(budget, duration::nanoseconds(stepped_turn_ns)));
+  }
+  return turns == turns_max && id_ == id && has_work();
 }
 
 void local_slot::step_until_stopped(std::uint64_t id, duration timeout) noexcept {

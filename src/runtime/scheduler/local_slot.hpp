@@ -79,6 +79,7 @@ class local_slot final : public loop_duty,
     std::shared_ptr<local_wake> wake;
     duration stop_timeout;
     bool is_woken = false;         // `wake` was called, and no `run_for` has followed
+    bool may_lack_loop = true;     // until the first `run_for`, or the warning about its absence
     bool awaits_children = false;  // its thread is in `await_stop`, and has nothing left to run
     std::int64_t retry_at = 0;     // not 0 if the last `wake` has thrown
   };
@@ -108,6 +109,7 @@ class local_slot final : public loop_duty,
   void call_wake(slot_lock& lock) noexcept;
 
   void on_alarm(worker& timekeeper) noexcept;
+  bool step_for(std::uint64_t id, duration budget) noexcept;
   void step_until_stopped(std::uint64_t id, duration timeout) noexcept;
 
   worker_inbox& inbox_;
