@@ -7,6 +7,7 @@
 #ifdef CASTY_REQUIREMENTS_MET
 
 // These headers come first, in this order: errors in them then have a short chain of includes.
+#include "casty/core/detail/warning.hpp"   // IWYU pragma: keep
 #include "casty/core/detail/envelope.hpp"  // IWYU pragma: keep
 #include "casty/core/field_numbers.hpp"    // IWYU pragma: keep
 #include "casty/core/handler_errors.hpp"   // IWYU pragma: export

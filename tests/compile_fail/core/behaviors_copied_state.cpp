@@ -1,5 +1,5 @@
 // expect: pass_copy_of_state*Deposit*long*take it by reference
-// lines: g++ 19 clang 26
+// lines: g++ 19 clang 25
 // flags: -Werror=deprecated-declarations
 #include "casty/actor.hpp"
 
