@@ -218,7 +218,7 @@ TEST_CASE_FIXTURE(Gui, "runtime/local_worker: a spawn refuses a worker that it c
 
 TEST_CASE("runtime/local_worker: the log reports a worker that no loop runs") {
   std::promise<std::string> warning;
-  const auto keep = [&warning](const casty::log_entry& entry) {
+  const auto keep = [&warning](const casty::log_line& entry) {
     warning.set_value(std::string(entry.text));
   };
   casty::actor_system system({.workers = 1, .log = casty::log_level::warning, .log_to = keep});

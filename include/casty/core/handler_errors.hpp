@@ -83,7 +83,7 @@ struct handler_must_return_same_or_a_behavior : detail::diagnostic {
   static_assert(detail::is_free_of<handler_must_return_same_or_a_behavior>,
                 "casty::behaviors: a handler has an unsupported result; return behaviors::same, "
                 "a behavior of the same protocol, a state that can be assigned, the type in the "
-                "message's reply_to, or nothing if it has no reply_to");
+                "message's reply_to (cast a number), or nothing if it has no reply_to");
 };
 
 // diagnostic
@@ -112,7 +112,8 @@ template <class Message, class... Arguments>
 struct handler_must_take_context_then_state_then : detail::diagnostic {
   static_assert(detail::is_free_of<handler_must_take_context_then_state_then>,
                 "casty::behaviors: a handler has unsupported parameters; write "
-                "([actor_context<Protocol>&,] [State&,] Message), in this order");
+                "([actor_context<Protocol>&,] [State&,] Message), in this order, and use "
+                "with_state if it takes a state");
 };
 
 // diagnostic

@@ -19,7 +19,7 @@ template <class Targets>
 struct targets_must_be_a_range_of_refs : detail::diagnostic {
   static_assert(detail::is_free_of<targets_must_be_a_range_of_refs>,
                 "casty::ask_all: the targets of ask_all or ask_any are not a range of refs; pass "
-                "a container of refs, or std::views::values of a map");
+                "a container of typed refs (not any_ref), or std::views::values of a map");
 };
 
 // diagnostic

@@ -97,10 +97,18 @@ struct final_result<task<Value>> : std::type_identity<Value> {};
 template <class Result>
 concept is_nothing = __is_same(Result, void) || __is_same(Result, task<void>);
 
+// True for a number whose reply holds another type of number, as `std::optional<int>` does.
+template <class Value, class Reply>
+concept converts_within = std::is_arithmetic_v<std::remove_cvref_t<Value>> &&
+                          std::is_arithmetic_v<typename Reply::value_type> &&
+                          !std::is_same_v<std::remove_cvref_t<Value>, typename Reply::value_type>;
+
 template <class Result, class Message>
 concept is_reply_for =
     !__is_trivially_copyable(Message) &&
-    converts_to_reply<typename final_result<Result>::type, typename expected_reply<Message>::type>;
+    converts_to_reply<typename final_result<Result>::type,
+                      typename expected_reply<Message>::type> &&
+    !converts_within<typename final_result<Result>::type, typename expected_reply<Message>::type>;
 
 template <class Type>
 concept is_quantity = std::is_arithmetic_v<Type> && !__is_same(Type, bool);
