@@ -1,5 +1,5 @@
 // expect: inherited_reply_is_not_returned*Close*return the reply
-// lines: g++ 25 clang 30
+// lines: g++ 25 clang 46
 // flags: -Werror=deprecated-declarations
 #include <boost/hana/adapt_struct.hpp>
 
