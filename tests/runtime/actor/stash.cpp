@@ -100,7 +100,7 @@ TEST_CASE("runtime/actor/stash: a resumed actor gets the next job in place of a 
         is_open = true;
         ctx.unstash(m.released);
       });
-  const auto resumes = [](const std::exception&) { return casty::directive::resume; };
+  const auto resumes = [](const std::exception_ptr&) { return casty::directive::resume; };
   const auto ref = run.system.spawn(
       behaviors::supervise(picky, casty::one_for_one_strategy{.decider = resumes}));
   send_jobs(ref, 5);
