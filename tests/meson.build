@@ -216,6 +216,7 @@ unit_tests = {
     'cluster/node/store_options.cpp',
     'cluster/node/unused_settings.cpp',
     'cluster/services/shared_services.cpp',
+    'remote/detail/reachability.cpp',
     'cluster/system.cpp',
     'cluster/system_cold.cpp',
     'cluster/system_lookup.cpp',
@@ -669,6 +670,7 @@ compiled_alone = [
   'wire/detail/unlisted_fields.cpp',
   'wire/std_types.cpp',
   'wire/detail/reply_member.cpp',
+  'remote/detail/reachability.cpp',
   'wire/detail/cereal_functions.cpp',
   'wire/detail/class_versions.cpp',
   'wire/detail/enum_functions.cpp',
@@ -754,6 +756,22 @@ foreach name, listed : unit_tests
 endforeach
 
 subdir('planted_bugs')
+
+# `std::expected` needs C++23. Meson 1.0 has no such `cpp_std`, so the flag is passed directly.
+if cpp.has_header_symbol('expected', 'std::unexpect', args: '-std=c++2b')
+  test(
+    'std_types with C++23',
+    executable(
+      'test_std_types_cpp23',
+      'wire/std_types.cpp',
+      cpp_args: [test_args, '-std=c++2b'],
+      link_with: doctest_main,
+      dependencies: [casty_core_dep, doctest],
+      override_options: unoptimized + ['cpp_std=none'],
+    ),
+    suite: 'wire',
+  )
+endif
 
 # Two processes of two builds, which differ in the schema of a message.
 two_schemas = []

@@ -47,6 +47,8 @@ struct any_protocol {
   template <class Protocol>
   any_protocol(protocol_tag<Protocol> /*protocol*/) noexcept {}
 };
+template <class Protocol>
+struct name_tag : protocol_tag<Protocol> {};  // of an actor that is spawned with a name
 inline void register_protocol(any_protocol /*protocol*/) noexcept {}
 
 // Warns if the program runs with the address sanitizer, and casty does not annotate its containers.
@@ -95,7 +97,7 @@ class actor_system {
   template <class Protocol>
   actor_ref<Protocol> spawn(behavior<Protocol> first, std::string_view name,
                             const spawn_options& options = {}) {
-    register_protocol(detail::protocol_tag<Protocol>{});
+    register_protocol(detail::name_tag<Protocol>{});
     const detail::actor_handle made = detail::spawn_top(services_, std::move(first), name, options);
     if (!name.empty()) {
       detail::publish_actor(services_, made, detail::identity_of<Protocol>());

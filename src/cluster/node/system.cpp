@@ -10,9 +10,9 @@
 #include <map>
 #include <memory>
 #include <mutex>
-#include <set>
 #include <new>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include <boost/asio/ip/address.hpp>
