@@ -17,9 +17,6 @@ namespace {
 constexpr duration stop_timeout_min = duration::seconds(2);
 // The budget of the runs that casty starts itself, as long as a turn on a shared worker.
 constexpr duration served_budget = duration::milliseconds(1);
-constexpr duration wake_retry_interval = duration::milliseconds(100);
-// Work that waits this long for the first run suggests that the program has no loop for it.
-constexpr duration first_run_patience = duration::seconds(5);
 // Turns take no virtual time, so each one counts with this time against a budget.
 constexpr std::int64_t stepped_turn_ns = 1000;
 constexpr std::int64_t stepped_turns_max = 1'000'000;
@@ -59,7 +56,7 @@ bool local_slot::open(std::uint64_t id, std::shared_ptr<local_wake> wake_call, b
   if (binds_caller && !is_stepped_) {
     bind_caller();
   }
-  tenant_.wake = std::move(wake_call);
+  tenant_.waker = loop_waker(std::move(wake_call));
   tenant_.stop_timeout = std::max(stop_timeout, stop_timeout_min);
   id_ = id;
   return true;
@@ -106,15 +103,8 @@ bool local_slot::is_run_by_timekeeper() const noexcept {
 }
 
 std::int64_t local_slot::next_alarm() const noexcept {
-  if (is_run_by_timekeeper()) {
-    return inbox_.due_at;
-  }
   const std::int64_t due = inbox_.due_at;
-  if (tenant_.wake == nullptr) {
-    return tenant_.may_lack_loop ? (duration::nanoseconds(due) + first_run_patience).count()
-                                 : INT64_MAX;
-  }
-  return tenant_.is_woken ? INT64_MAX : std::max(due, tenant_.retry_at);
+  return is_run_by_timekeeper() ? due : tenant_.waker.next_request(due);
 }
 
 void local_slot::settle() noexcept {
@@ -180,39 +170,7 @@ void local_slot::on_alarm(worker& timekeeper) noexcept {
     timekeeper.timers.set(alarm_);
   } else if (is_run_by_timekeeper()) {
     run_once(lock, served_budget, tenant_.state == phase::orphaned);
-  } else if (tenant_.wake != nullptr) {
-    call_wake(lock);
-  } else {
-    tenant_.may_lack_loop = false;
-    log_unlocked(lock, inbox_, log_level::warning,
-                 "a local_worker has work, but no loop has run it; set its option wake, or call "
-                 "run_for or run");
-  }
-}
-
-void local_slot::call_wake(slot_lock& lock) noexcept {
-  const std::shared_ptr<local_wake> called = tenant_.wake;
-  const bool is_retry = std::exchange(tenant_.retry_at, 0) != 0;
-  tenant_.is_woken = true;
-  lock.unlock();
-  bool has_thrown = false;
-  try {
-    const std::lock_guard calling(called->mutex);
-    if (called->call) {
-      shared_function<void()>(called->call)();  // a copy, because the call may destroy the worker
-    }
-  } catch (...) {
-    has_thrown = true;
-    if (!is_retry) {
-      worker::current()->system.log.write_exception(
-          "the wake function of a local_worker has thrown, and will be called again",
-          std::current_exception());
-    }
-  }
-  lock.lock();
-  if (has_thrown && tenant_.wake == called) {
-    tenant_.is_woken = false;
-    tenant_.retry_at = (loop_thread::now() + wake_retry_interval).count();
+  } else if (tenant_.waker.request_run(lock)) {
     settle();
   }
 }
@@ -296,9 +254,8 @@ bool local_slot::run_for(std::uint64_t id, duration budget) {
   if (!may_run()) {
     return false;
   }
-  tenant_.is_woken = false;
-  tenant_.may_lack_loop = false;
-  polling_thread_ = tenant_.wake == nullptr ? tenant_.thread.get() : nullptr;
+  tenant_.waker.note_run();
+  polling_thread_ = tenant_.waker.has_function() ? nullptr : tenant_.thread.get();
   if (is_running() || !is_due()) {
     settle();
     return false;

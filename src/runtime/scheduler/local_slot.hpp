@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "runtime/scheduler/local_workers.hpp"
+#include "runtime/scheduler/loop_waker.hpp"
 #include "runtime/services/loop_thread.hpp"
 #include "runtime/state/worker.hpp"
 
@@ -76,12 +77,9 @@ class local_slot final : public loop_duty,
   struct tenant {
     phase state = phase::open;
     std::shared_ptr<loop_thread> thread;  // null until it is bound
-    std::shared_ptr<local_wake> wake;
+    loop_waker waker;
     duration stop_timeout;
-    bool is_woken = false;         // `wake` was called, and no `run_for` has followed
-    bool may_lack_loop = true;     // until the first `run_for`, or the warning about its absence
     bool awaits_children = false;  // its thread is in `await_stop`, and has nothing left to run
-    std::int64_t retry_at = 0;     // not 0 if the last `wake` has thrown
   };
   struct alarm : worker_timer {
     local_slot* slot = nullptr;
@@ -106,7 +104,6 @@ class local_slot final : public loop_duty,
   void take_over(slot_lock& lock);
   void await_stop(slot_lock& lock) noexcept;
   void leave_if_detached(slot_lock& lock) noexcept;
-  void call_wake(slot_lock& lock) noexcept;
 
   void on_alarm(worker& timekeeper) noexcept;
   bool step_for(std::uint64_t id, duration budget) noexcept;
