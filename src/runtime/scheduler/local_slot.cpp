@@ -170,7 +170,13 @@ void local_slot::on_alarm(worker& timekeeper) noexcept {
     timekeeper.timers.set(alarm_);
   } else if (is_run_by_timekeeper()) {
     run_once(lock, served_budget, tenant_.state == phase::orphaned);
-  } else if (tenant_.waker.request_run(lock)) {
+  } else {
+    request_run(lock);
+  }
+}
+
+void local_slot::request_run(slot_lock& lock) noexcept {
+  if (tenant_.waker.request_run(lock)) {
     settle();
   }
 }
@@ -371,7 +377,7 @@ void local_slot::await_stop(slot_lock& lock) noexcept {
       break;
     } else if (is_ready && current_inbox == &timekeeper_ && !is_run_by_timekeeper() &&
                next_alarm() <= now.count()) {
-      call_wake(lock);  // this wait delays the alarm
+      request_run(lock);  // this wait delays the alarm
     } else {
       tenant_.awaits_children = is_own_thread() && !is_running();
       lock.unlock();

@@ -103,6 +103,7 @@ class local_slot final : public loop_duty,
   void run_and_close(slot_lock& lock, duration budget) noexcept;
   void take_over(slot_lock& lock);
   void await_stop(slot_lock& lock) noexcept;
+  void request_run(slot_lock& lock) noexcept;
   void leave_if_detached(slot_lock& lock) noexcept;
 
   void on_alarm(worker& timekeeper) noexcept;
