@@ -138,10 +138,10 @@ bool local_workers::have_stopped() const noexcept {
 
 bool local_workers::step_with(worker& shared) noexcept {
   const std::vector<std::shared_ptr<local_slot>> stepped = slots();
-  const std::size_t choices = stepped.size() + 1;
-  const std::size_t first = system_.platform.random->next() % choices;
-  for (std::size_t each = 0; each < choices; ++each) {
-    const std::size_t at = (first + each) % choices;
+  const std::size_t candidates = stepped.size() + 1;
+  const std::size_t first = system_.platform.random->next() % candidates;
+  for (std::size_t each = 0; each < candidates; ++each) {
+    const std::size_t at = (first + each) % candidates;
     if (at == stepped.size() ? shared.advance() : stepped[at]->step()) {
       return true;
     }

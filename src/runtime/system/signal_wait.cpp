@@ -100,13 +100,13 @@ signal_wait::~signal_wait() {
 void signal_wait::run() {
   if (loop_thread::caller_has_duties()) {  // another thread waits, so that local workers can run
     loop_thread& caller = *loop_thread::current();
-    std::atomic<bool> has_ended = false;
+    std::atomic<bool> is_over = false;
     std::thread waiting([&] {
       context_.run();
-      has_ended = true;
+      is_over = true;
       caller.signal();
     });
-    caller.serve_until([&] { return has_ended.load(); }, duration::max());
+    caller.serve_until([&] { return is_over.load(); }, duration::max());
     waiting.join();
   } else {
     context_.run();

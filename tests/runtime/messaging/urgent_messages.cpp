@@ -202,10 +202,13 @@ TEST_CASE("runtime/messaging/urgent_messages: each class keeps its order while a
         }
         system.run();
 
-        std::ranges::stable_partition(seen, [](int number) { return number < 0; });
+        Numbers jobs = seen;
+        std::erase_if(jobs, [](int number) { return number < 0; });
+        std::erase_if(seen, [](int number) { return number >= 0; });
         Numbers halts(30);
         std::iota(halts.begin(), halts.end(), -30);
-        CHECK(seen == then_jobs(halts, 30));
+        CHECK(seen == halts);
+        CHECK(jobs == then_jobs({}, 30));
       },
       3);
 }
