@@ -79,6 +79,7 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 
 constexpr std::int64_t drain_ticks_max = 5 * ticks_a_second;
+constexpr std::int64_t refusal_log_ticks = 10 * ticks_a_second;
 
 // The node needs descriptors for its peers and files.
 std::size_t connections_allowed(std::uint32_t wanted) {
@@ -177,6 +178,7 @@ class server::loop final : private connection_host {
       const auto silent = std::ranges::max_element(connections_, {}, waited);
       if (waited(*silent) < 2) {
         count(503);
+        log_refusal();
         return refuse_connection(std::move(socket));
       }
       std::shared_ptr(silent->second)->close();
@@ -186,6 +188,17 @@ class server::loop final : private connection_host {
     connections_.emplace(last_number_, added);
     meter_->connections = connections_.size();
     added->begin_request();
+  }
+
+  void log_refusal() {
+    ++refused_;
+    if (tick >= logs_refusal_at_) {
+      logs_refusal_at_ = tick + refusal_log_ticks;
+      log_.warning(
+          "the gateway is out of connections, and refuses callers; look for slow entities, or "
+          "raise connections_max and ulimit -n",
+          {{"port", port_}, {"limit", connections_max_}, {"refused", std::exchange(refused_, 0)}});
+    }
   }
 
   void await_tick() {
@@ -253,6 +266,8 @@ class server::loop final : private connection_host {
   asio::steady_timer timer_{io_};
   std::map<std::uint64_t, std::shared_ptr<connection>> connections_;
   std::uint64_t last_number_ = 0;
+  std::uint64_t refused_ = 0;  // connections since the last line in the log
+  std::int64_t logs_refusal_at_ = 0;
   bool is_accepting_ = false;
   std::int64_t stops_at_ = INT64_MAX;
   termination_hold hold_;

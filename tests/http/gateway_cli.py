@@ -249,6 +249,7 @@ class Limits(Case):
         busy = [self.enterContext(self.api.raw(sent)) for _ in range(2)]
         self.assert_refused(b"", 503)
         self.assertEqual([int(each.recv(1000).split()[1]) for each in busy], [200, 200])
+        wait_until("it is logged", lambda: "out of connections" in self.api.log.read_text())
 
 
 class Showing(Case):
