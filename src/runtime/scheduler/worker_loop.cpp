@@ -120,12 +120,17 @@ void worker::run() noexcept {
       placing.review();
     }
     check_lap();
+    const bool has_own_actors_first = stats.lap.own_first_since == now;
     if (migrates_at_once_) {
       turns = 0;
     } else {
       turns = traffic == nullptr ? run_turns(turns_a_round_) : run_sampled_turns(turns_a_round_);
     }
     stats.lap.turns_left -= turns;
+    if (has_own_actors_first) [[unlikely]] {
+      // The other actors get as much time, also if a single round has run all of casty's actors.
+      stats.lap.next_reorder += 2 * (system.now().count() - stats.lap.own_first_since);
+    }
     if (turns == 0 && !has_expired && inbox->empty() && migration_target_ == nullptr &&
         !finished()) {
       store(stats.busy_since, worker_stats::resting);
