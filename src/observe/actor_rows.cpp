@@ -167,7 +167,8 @@ census_result take_census(detail::worker_pool& system, detail::census::visitor v
     if (each->stats.round_age(now) + each->inbox->overdue_ns(now) < silence_ns) {
       begin_census(shared, *each->inbox);
     } else {
-      result.is_complete = result.is_complete && each->use != detail::worker_use::actors;
+      result.is_complete = result.is_complete && each->use != detail::worker_use::actors &&
+                           each->use != detail::worker_use::routing;
     }
   }
   shared.reset();

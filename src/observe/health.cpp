@@ -12,6 +12,11 @@ std::optional<finding> death_of(const detail::worker_pool& system, std::int64_t 
                                          " has been in one handler for more than 30 s."};
     }
   }
+  for (const detail::worker* const each : system.all_workers()) {
+    if (each->use == detail::worker_use::routing && each->stats.round_age(now) >= stuck_ns) {
+      return finding{"stuck_worker", "A routing thread has been blocked for more than 30 s."};
+    }
+  }
   return std::nullopt;
 }
 

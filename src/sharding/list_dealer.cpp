@@ -40,7 +40,8 @@ class list_dealer {
 
   [[nodiscard]] actor_ref<entity_list> open(const std::string& name) const {
     return detail::ref_access::make<entity_list>(
-        detail::spawn_own_child(detail::ref_access::get(ctx_.self()).actor, make_list_(name)));
+        detail::spawn_own_child(detail::ref_access::get(ctx_.self()).actor, make_list_(name), {},
+                                {.home = detail::own_home::beside_network}));
   }
 
   task<id_list> read(std::string name) {

@@ -143,7 +143,10 @@ actor_handle shard_runner::start_entity(const std::string& id, std::uint64_t run
     }
     return supervised_by(std::move(entity), outermost_strategy(restart_backoff().max, true));
   };
-  const auto options = type_->entities->of_entity(id, needs_lease);
+  detail::own_options options = type_->entities->of_entity(id, needs_lease);
+  if (type_->storage->layout().is_data) {
+    options.home = detail::own_home::of_data;
+  }
   actor_handle started;
   bool has_name = !id.empty();
   try {
@@ -278,14 +281,16 @@ void shard_runner::open_list() {
   const bool is_fixed = type_->storage->shards().binds_to_shards(*store);
   list_ = ref_access::make<entity_list>(detail::spawn_own_child(
       self().actor,
-      is_fixed ? make_list(place.name()) : supervised_list(shard_.token(), make_dealt)));
+      is_fixed ? make_list(place.name()) : supervised_list(shard_.token(), make_dealt), {},
+      {.home = detail::own_home::beside_network}));
   ask_list();
 }
 
 const actor_handle& shard_runner::open_wake_list() {
   if (wake_list_.actor == nullptr) {
     const auto make = [type = type_, number = number_] { return wake_list_behavior(type, number); };
-    wake_list_ = detail::spawn_own_child(self().actor, supervised_list(shard_.token(), make));
+    wake_list_ = detail::spawn_own_child(self().actor, supervised_list(shard_.token(), make), {},
+                                         {.home = detail::own_home::beside_network});
   }
   return wake_list_;
 }

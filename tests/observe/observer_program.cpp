@@ -25,6 +25,7 @@
 #include "casty/ddata.hpp"
 #include "casty/persistence/sqlite_journal.hpp"
 #include "observe/query.hpp"
+#include "runtime/system/own_actors.hpp"
 #include "support/counting_wallet.hpp"
 #include "support/observed_account.hpp"
 
@@ -186,6 +187,16 @@ class program {
       });
     } else if (command == "block-entity") {
       agents[text].tell(Block{3600});
+    } else if (command == "block-routing") {
+      namespace detail = casty::detail;
+      detail::ref_access::make<Trouble>(
+          detail::spawn_own(detail::services_of(system_), troubled({}), {},
+                            {.home = detail::own_home::beside_network}))
+          .tell(Block{std::stoi(text)});
+    } else if (command == "overload") {
+      for (int number = 0; number < std::stoi(text); ++number) {
+        agents[std::to_string(number)].tell(Block{1});
+      }
     } else if (command == "entity-cycle") {
       agents["left"].tell(Call{text});
       agents[text].tell(Call{"left"});

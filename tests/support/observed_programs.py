@@ -183,7 +183,7 @@ class Troubles:
     def test_a_lagging_replica(self):
         first, _, last = self.start_nodes(3, workers=1)
         first.run("load", 100)
-        last.run("block", 3600)
+        last.run("block-routing", 3600)
         self.await_finding(first, f"The replica of 'accounts' on {last.name} lags")
         self.assertGreater(first.metric("casty_replication_lag_max"), 0)
 

@@ -133,6 +133,11 @@ class census_step : public worker_call {
     return next == 0;
   }
 
+  [[nodiscard]] bool is_blocked(const worker_inbox& home) const noexcept {
+    return home.owner->use == worker_use::actors &&
+           home.owner->stats.round_age(worker_->now) > stall_ns;
+  }
+
   // Sends children to their workers. True at the end of the list.
   bool pass_on(migrated_walk& list) {
     if (!is_local(list.parent)) {
@@ -144,6 +149,9 @@ class census_step : public worker_call {
       by_worker[home_of(children[list.next].actor)].push_back(children[list.next]);
     }
     for (auto& [home, actors] : by_worker) {
+      if (is_blocked(*home)) {
+        continue;  // the lists of all later censuses would pile up in its inbox
+      }
       auto work = std::make_unique<census_work>();
       work->actors = std::move(actors);
       send(*home, census_, std::move(work));

@@ -32,7 +32,6 @@
 #include "runtime/actor/timers.hpp"
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
-#include "runtime/scheduler/network_worker.hpp"
 #include "runtime/scheduler/worker_pool.hpp"
 
 namespace casty::detail {
@@ -77,17 +76,6 @@ class long_round_series {
 };
 
 constinit thread_local long_round_series own_long_rounds;
-
-// Whether the actor that has ended a long round will delay the others again. The top-level actors
-// of shards and replicators have most turns of their worker, so other processes often hit them.
-[[nodiscard]] bool is_to_blame(const worker& own, const cell* actor, std::int64_t round_ns,
-                               bool is_runnable) noexcept {
-  const bool is_repeated = own_long_rounds.add(actor, round_ns);
-  if (round_ns < 20 * unfair_round_ns && keeps_actors(own)) {
-    return is_repeated && load(actor->parent) != nullptr;
-  }
-  return is_repeated || is_runnable;
-}
 
 [[nodiscard]] bool has_group_strategy(const rare_data& rare) noexcept {
   for (const interceptor* each = rare.interceptors; each != nullptr; each = each->outer) {
@@ -167,12 +155,12 @@ void worker::balance_load(std::int64_t spent, unsigned turns) noexcept {
   heavy_rounds_ = spent < worthwhile_turn_ns * turns ? 0 : heavy_rounds_ + 1;
   const bool is_unfair =
       spent > unfair_round_ns && last_interrupted_ != nullptr &&
-      is_to_blame(*this, last_interrupted_, spent, is_runnable(last_interrupted_));
+      (own_long_rounds.add(last_interrupted_, spent) || is_runnable(last_interrupted_));
   store(has_long_turns_, is_unfair);
   if ((heavy_rounds_ < worthwhile_rounds && !is_unfair) || use != worker_use::actors ||
       shutting_down || migration_target_ != nullptr ||
       pool_of(system).workers_wanting_work.load(std::memory_order_relaxed) == 0 ||
-      (!is_unfair && (runnable_.count(2) < 2 || keeps_actors(*this)))) {
+      (!is_unfair && runnable_.count(2) < 2)) {
     return;
   }
   if (is_unfair) {

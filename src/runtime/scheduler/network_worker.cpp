@@ -1,81 +1,111 @@
 #include "runtime/scheduler/network_worker.hpp"
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
-#include <ctime>
-#include <utility>
+#include <mutex>
+#include <vector>
+
+#include "runtime/messaging/delivery.hpp"
+#include "runtime/messaging/inflight_sends.hpp"
+#include "runtime/services/default_platform.hpp"
 
 namespace casty::detail {
 
 namespace {
 
-// Longer than a burst of commands, and than the time slices of other processes.
-constexpr std::int64_t load_window_ns = 100'000'000;
+// One routing thread would limit a large machine. There, the first one runs the network, the second
+// one the replicators, and the others the shard actors.
+constexpr std::size_t workers_per_shard_thread = 8;
+constexpr std::size_t first_shard_thread = 2;
 
-struct load_reading {
-  std::int64_t at = 0;
-  std::int64_t processor_ns = 0;  // includes the network, but no handler that sleeps
-  std::int64_t turns_ns = 0;      // includes the time of other processes
-};
-
-constinit thread_local load_reading last_reading;
-constinit thread_local bool was_busy = false;
-
-// The workers on which no shard starts. A larger machine can spare one for the network, and then
-// one for the replicators. A handler that blocks delays neither of them, nor most shards.
-[[nodiscard]] unsigned reserved_workers(const worker_pool& pool) noexcept {
-  return pool.workers.size() >= 8 ? 2 : pool.workers.size() >= 4 ? 1 : 0;
+[[nodiscard]] std::size_t routing_threads_for(std::size_t workers) noexcept {
+  const std::size_t shard_threads = workers / workers_per_shard_thread;
+  return shard_threads == 0 ? 1 : first_shard_thread + shard_threads;
 }
 
-[[nodiscard]] load_reading reading_of(const worker& own) noexcept {
-  timespec used{};
-  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
-  return {own.now, (used.tv_sec * 1'000'000'000) + used.tv_nsec,
-          static_cast<std::int64_t>(own.stats.busy_ns)};
+// The first worker gives up the driver itself, so two workers never use the driver at once.
+void pass_network_on(worker& first, cell* /*actor*/, worker_call& /*call*/) noexcept {
+  worker_pool& pool = pool_of(first.system);
+  const unsigned successor = home_for_proxy(pool).number;
+  pool.polling_worker.store(successor, std::memory_order_relaxed);
+  pool.owned_platform->pass_io_driver_to(successor);
+}
+
+[[nodiscard]] worker& least_delayed_worker(worker_pool& pool) noexcept {
+  const std::int64_t now = pool.now().count();
+  return **std::ranges::min_element(pool.workers, {}, [now](const auto& each) {
+    return each->inbox->lap_ns.load() + each->stats.round_age(now);
+  });
 }
 
 }  // namespace
 
-// The simulation has no driver. It spreads all actors, so that tests see more orders.
-worker& home_beside_network(worker_pool& pool) noexcept {
-  if (!pool.platform.scheduler->has_io_driver()) {
-    return pool.next_worker();
+std::vector<worker*> worker_pool::start_routing_threads() {
+  std::vector<worker*> threads;
+  std::unique_lock lock(dedicated_mutex);
+  if (owned_platform == nullptr || terminated.load(std::memory_order_acquire)) {
+    return threads;
   }
-  return *pool.workers[reserved_workers(pool) == 2 ? 1 : 0];
+  for (const auto& each : dedicated_workers) {
+    if (each->use == worker_use::routing) {
+      threads.push_back(each.get());
+    }
+  }
+  try {
+    while (threads.size() < routing_threads_for(workers.size())) {
+      worker* const added = add_dedicated_worker(worker_use::routing);
+      if (added == nullptr) {
+        break;
+      }
+      threads.push_back(added);
+    }
+  } catch (const error&) {  // NOLINT(bugprone-empty-catch): fewer threads do the work
+  }
+  if (!threads.empty() && first_routing_thread.exchange(threads.front()) == nullptr) {
+    send_to(*first_inbox, make_system_message<worker_call>(system_message::call, actor_handle{},
+                                                           &pass_network_on));
+  }
+  lock.unlock();
+  if (threads.empty() && !has_logged_shared_routing.exchange(true)) {
+    log.write(log_level::warning,
+              "cannot start a routing thread, so a handler that blocks can delay the whole node; "
+              "raise the limit of threads, or run fewer blocking actors",
+              {});
+  }
+  return threads;
 }
 
-worker& home_for_shard(worker_pool& pool) noexcept {
+worker& home_beside_network(worker_pool& pool) {
+  const std::vector<worker*> threads = pool.start_routing_threads();
+  return threads.empty() ? pool.next_worker() : *threads[threads.size() > 1 ? 1 : 0];
+}
+
+worker& home_for_shard(worker_pool& pool) {
   pool.has_shards.store(true, std::memory_order_relaxed);
-  if (!pool.platform.scheduler->has_io_driver()) {
-    return pool.next_worker();
+  const std::vector<worker*> threads = pool.start_routing_threads();
+  if (threads.size() <= first_shard_thread) {
+    return threads.empty() ? pool.next_worker() : *threads.front();
   }
-  const unsigned reserved = reserved_workers(pool);
-  if (reserved == 0) {
-    return *pool.workers.front();
-  }
-  worker* next = &pool.next_worker();
-  for (unsigned skipped = 0; skipped < reserved && next->number < reserved; ++skipped) {
-    next = &pool.next_worker();
-  }
-  return *next;
+  const std::size_t placed = pool.placed_shards.fetch_add(1, std::memory_order_relaxed);
+  return *threads[first_shard_thread + (placed % (threads.size() - first_shard_thread))];
 }
 
-bool runs_replicators(const worker& own) noexcept {
-  const worker_pool& pool = pool_of(own.system);
-  return own.number == 1 && reserved_workers(pool) == 2 &&
-         pool.has_shards.load(std::memory_order_relaxed);
+worker& home_for_proxy(worker_pool& pool) noexcept {
+  worker* const routing = pool.first_routing_thread.load();
+  return routing == nullptr ? *pool.workers.front() : *routing;
 }
 
-bool keeps_actors(const worker& giver) noexcept {
-  if (giver.number != 0 || !pool_of(giver.system).has_shards.load(std::memory_order_relaxed)) {
-    return false;
-  }
-  if (giver.now - last_reading.at >= load_window_ns) {
-    const load_reading earlier = std::exchange(last_reading, reading_of(giver));
-    const std::int64_t elapsed = last_reading.at - earlier.at;
-    was_busy = last_reading.processor_ns - earlier.processor_ns >= elapsed / 4 * 3 ||
-               last_reading.turns_ns - earlier.turns_ns >= elapsed / 8 * 7;
-  }
-  return !was_busy;
+worker& home_for_entity(worker_pool& pool) noexcept {
+  worker& next = pool.next_worker();
+  return next.inbox->lap_ns.load() == 0 ? next : least_delayed_worker(pool);
+}
+
+worker_inbox* expected_home_of_entity(const cell* shard_actor) noexcept {
+  const worker* const own = worker::current();
+  return own != nullptr && own->use == worker_use::routing
+             ? least_delayed_worker(pool_of(own->system)).inbox
+             : home_of(shard_actor);
 }
 
 }  // namespace casty::detail

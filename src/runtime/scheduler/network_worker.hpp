@@ -1,9 +1,9 @@
 /// @file
-/// Keeps the commands of entities together, on the worker that runs the network.
+/// Routing threads: workers that run the network, shard actors and replicators, but no handlers of
+/// the program. So a node keeps routing, refusing and replicating while a handler blocks.
 ///
-/// One read brings a batch of commands, and one commit ends a batch of writes. A second worker
-/// splits each batch, so the node writes twice to each peer, and commits twice. That costs more
-/// than the worker gains, until the first one is busy. See `bench/run service`.
+/// They start with the first sharded type, in addition to the configured workers. A system on
+/// another platform, such as a simulated node, has none, and spreads these actors over its workers.
 #pragma once
 
 #include "runtime/scheduler/worker_pool.hpp"
@@ -11,15 +11,21 @@
 namespace casty::detail {
 
 /// The worker on which a replicator, or another actor that serves all shards, starts.
-[[nodiscard]] worker& home_beside_network(worker_pool& pool) noexcept;
-/// The worker on which the next shard actor starts, and so its entities.
-[[nodiscard]] worker& home_for_shard(worker_pool& pool) noexcept;
-/// Whether this is the worker that a large machine spares for replicators. They do not follow their
-/// messages to the network's worker, which would become the limit of the node.
-[[nodiscard]] bool runs_replicators(const worker& own) noexcept;
-/// Whether this worker ignores requests for work. Actors still leave it after a long turn.
+[[nodiscard]] worker& home_beside_network(worker_pool& pool);
+/// The worker on which the next shard actor starts.
+[[nodiscard]] worker& home_for_shard(worker_pool& pool);
+/// The worker on which the proxy of a remote actor starts.
+[[nodiscard]] worker& home_for_proxy(worker_pool& pool) noexcept;
+/// The worker for the next entity, or another child that must not run on a routing thread. Workers
+/// take turns, but a worker that is behind passes its turn to the least delayed worker.
+[[nodiscard]] worker& home_for_entity(worker_pool& pool) noexcept;
+/// The inbox of the worker whose delay a new entity of this shard actor must expect.
 ///
-/// @thread  The worker's.
-[[nodiscard]] bool keeps_actors(const worker& giver) noexcept;
+/// @thread  The shard actor's.
+[[nodiscard]] worker_inbox* expected_home_of_entity(const cell* shard_actor) noexcept;
+/// Whether this worker polls the I/O driver, if the system has a driver.
+[[nodiscard]] inline bool polls_network(const worker& own) noexcept {
+  return own.number == pool_of(own.system).polling_worker.load(std::memory_order_relaxed);
+}
 
 }  // namespace casty::detail

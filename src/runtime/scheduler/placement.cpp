@@ -49,7 +49,7 @@ constexpr std::int64_t open_round_ns_max = 100'000;
 }
 
 [[nodiscard]] bool runs_network(const worker& other) noexcept {
-  return other.number == 0 && other.system.platform.scheduler->has_io_driver();
+  return polls_network(other) && other.system.platform.scheduler->has_io_driver();
 }
 
 [[nodiscard]] std::int64_t time_of_reading(const traffic_sample& sample) noexcept {
@@ -112,7 +112,7 @@ std::uint64_t placement::new_crossings() const noexcept {
 
 bool placement::wants_join() noexcept {
   const std::uint64_t crossings = new_crossings();
-  if (crossings < crossings_min || runs_network(*worker_) || runs_replicators(*worker_)) {
+  if (crossings < crossings_min || runs_network(*worker_)) {
     return false;
   }
   counted_crossings_ += crossings;
@@ -143,7 +143,7 @@ bool placement::wants_split() noexcept {
   }
   if (now - busy_since_ < busy_before_split_ns || now < splits_.next_at ||
       pool_of(worker_->system).workers_wanting_work.load(std::memory_order_relaxed) == 0 ||
-      worker_->runnable().count(2) < 2 || keeps_actors(*worker_) || !splits_.is_due(now)) {
+      worker_->runnable().count(2) < 2 || !splits_.is_due(now)) {
     return false;
   }
   // A short burst of many actors would end before it has paid for its sample.

@@ -79,7 +79,7 @@ void worker::run_checks(std::int64_t spent) noexcept {
   stats.check_at = now + ask_timing_interval_ns;
   stats.may_time_ask = stats.timed_ask == nullptr;
   if (spent >= blocked_round_ns) {
-    stats.long_round_ended = now;
+    store(stats.long_round_ended, now);
   }
   if (now >= stats.backlog.check_at) {
     check_backlog(*this);
@@ -99,7 +99,7 @@ void worker::check_lap() noexcept {
       lap = {now, pool_of(system).has_shards ? runnable_.count(UINT_MAX) : 0, now, now};
     }
     inbox->lap_ns = age;
-    stats.long_round_ended = age >= blocked_round_ns ? now : stats.long_round_ended;
+    store(stats.long_round_ended, age >= blocked_round_ns ? now : stats.long_round_ended);
   }
   if (age != 0) [[unlikely]] {
     put_own_actors_first();

@@ -4,6 +4,7 @@
 
 #include "runtime/memory/brief_wait.hpp"
 #include "runtime/memory/trim.hpp"
+#include "runtime/scheduler/network_worker.hpp"
 #include "runtime/scheduler/spin_budget.hpp"
 #include "runtime/scheduler/worker_pool.hpp"
 #include "runtime/services/futex_word.hpp"
@@ -64,7 +65,7 @@ void worker::wait_for_work() noexcept {
   }
   announce_idle();
   // The worker that waits for I/O does not spin, but leaves the core to other processes.
-  const bool waits = number == 0 && system.platform.scheduler->has_io_driver();
+  const bool waits = polls_network(*this) && system.platform.scheduler->has_io_driver();
   const bool is_releasing = trim_state_.pass != 0;
   const unsigned spins = own_spin_budget.spins();
   for (unsigned spin = 0; spin < spins && !is_releasing && !waits; ++spin) {
@@ -100,7 +101,7 @@ void worker::wait_for_work() noexcept {
 // The time of a poll does not count as time of the actors. Before the next poll, the actors run for
 // at least as long as the poll took.
 void worker::poll_io() noexcept {
-  if (number != 0 || now < poll_io_at_) {
+  if (now < poll_io_at_ || !polls_network(*this)) {
     return;
   }
   std::int64_t pause = poll_io_at_ == 0 ? first_poll_after_ns : poll_io_every_ns;

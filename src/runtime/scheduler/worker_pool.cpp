@@ -8,6 +8,7 @@
 #include "runtime/scheduler/suspended_handlers.hpp"
 #include "runtime/services/default_platform.hpp"
 #include "runtime/services/futex_word.hpp"
+#include "runtime/services/thread_name.hpp"
 
 namespace casty::detail {
 
@@ -70,7 +71,11 @@ worker& worker_pool::worker_at(unsigned number) const noexcept {
 }
 
 void worker_pool::run(unsigned number) noexcept {
-  worker_at(number).run();
+  worker& own = worker_at(number);
+  if (own.use == worker_use::routing) {
+    name_this_thread("casty-routing");
+  }
+  own.run();
   ended_.fetch_add(1, std::memory_order_acq_rel);
   platform.scheduler->notify(word_of(ended_));
 }
@@ -88,6 +93,9 @@ bool worker_pool::interrupt_turns() noexcept {
   interrupt(workers);
   for (const auto& each : workers) {  // dedicated threads are meant to block
     check_for_long_handler(*each, time);
+  }
+  if (worker* const routing = first_routing_thread.load()) {  // a callback of a future may block
+    check_for_long_handler(*routing, time);
   }
   const std::lock_guard lock(dedicated_mutex);
   interrupt(dedicated_workers);

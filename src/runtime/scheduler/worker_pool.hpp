@@ -51,6 +51,9 @@ struct worker_pool : system_services, worker_loop {
   /// has no dedicated threads at all, as in the test kit.
   void check_thread_limit(bool may_share_workers);
   void release_thread(worker& dedicated_worker) noexcept override;
+  /// Returns the routing threads, and starts those that are missing: see network_worker.hpp. Empty
+  /// if the platform provides none, or the system has terminated.
+  [[nodiscard]] std::vector<worker*> start_routing_threads();
 
   [[nodiscard]] std::vector<worker*> all_workers() const;
   [[nodiscard]] actor_system::message_counts totals() const noexcept;
@@ -61,15 +64,20 @@ struct worker_pool : system_services, worker_loop {
   [[nodiscard]] duration terminate_workers(duration until) noexcept;
 
   std::vector<std::unique_ptr<worker>> workers;
-  // Workers of blocking actors, and the worker of the timers. Workers do not end while the lock is
-  // held.
+  // Workers of blocking actors, routing threads, and the worker of the timers. Workers do not end
+  // while the lock is held.
   mutable std::mutex dedicated_mutex;
   std::vector<std::unique_ptr<worker>> dedicated_workers;
   std::vector<worker*> idle_dedicated_workers;
   std::atomic<std::uint32_t> idle{0};  // changes whenever a worker runs out of work
   std::atomic<std::uint32_t> watching_idle{0};
-  std::atomic<bool> has_shards{false};  // see network_worker.hpp
+  std::atomic<bool> has_shards{false};  // see `worker::check_lap`
   const std::unique_ptr<local_workers> locals = std::make_unique<local_workers>(*this);
+  // For network_worker.hpp.
+  std::atomic<worker*> first_routing_thread{nullptr};
+  std::atomic<unsigned> polling_worker{0};
+  std::atomic<std::uint32_t> placed_shards{0};
+  std::atomic<bool> has_logged_shared_routing{false};
   // The number of workers that request work. On its own cache line, because all workers read it.
   alignas(64) std::atomic<std::uint32_t> workers_wanting_work{0};
 

@@ -220,6 +220,11 @@ void default_platform::set_io_driver(io_driver* from) noexcept {
   });
 }
 
+void default_platform::pass_io_driver_to(unsigned worker) noexcept {
+  io_worker_.store(worker, std::memory_order_release);
+  wake(worker);
+}
+
 bool default_platform::has_io_driver() const noexcept {
   return io_driver_.load(std::memory_order_relaxed) != nullptr;
 }
@@ -256,7 +261,7 @@ void default_platform::park(unsigned worker, duration until) noexcept {
   awake_.fetch_sub(1, std::memory_order_relaxed);
   worker_thread& thread = *threads_[worker];
   thread.awake_since_ns.store(INT64_MAX, std::memory_order_relaxed);
-  if (worker != 0 || !wait_for_io(thread, until)) {
+  if (worker != io_worker_.load(std::memory_order_acquire) || !wait_for_io(thread, until)) {
     futex_wait(word_of(thread.is_woken), 0, until);
   }
   thread.awake_since_ns.store(now().count(), std::memory_order_relaxed);

@@ -35,6 +35,8 @@ struct default_platform final : clock, scheduler, random {
   void wake(unsigned worker) noexcept override;
   void park(unsigned worker, duration until) noexcept override;
   void set_io_driver(io_driver* from) noexcept override;
+  /// From now on, this worker waits in the driver. Only the worker that has done so may call it.
+  void pass_io_driver_to(unsigned worker) noexcept;
   void poll() noexcept override;
   [[nodiscard]] bool has_io_driver() const noexcept override;
   bool wait(const std::uint32_t& word, std::uint32_t value, duration until) noexcept override;
@@ -51,6 +53,7 @@ struct default_platform final : clock, scheduler, random {
   // that do not exist yet.
   std::vector<std::unique_ptr<worker_thread>> threads_;
   const unsigned shared_;
+  std::atomic<unsigned> io_worker_{0};
   worker_loop* loops_ = nullptr;
   std::atomic<std::uint32_t> running_{0};
   std::atomic<std::uint32_t> started_{0};  // so many of `threads_` do not change any more

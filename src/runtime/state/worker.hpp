@@ -66,6 +66,7 @@ enum class worker_use : std::uint8_t {
   dedicated,  // one blocking actor and its children, or the actors of a `thread_pool`
   timers,     // the timers of the system and the timeouts of futures; no actors
   local,      // the actors of a `local_worker`, on a thread of the program
+  routing,    // casty's own actors in a node with shards: see network_worker.hpp
 };
 
 // Threads: everything belongs to the worker's thread, except `inbox`, to which other threads push,

@@ -53,6 +53,7 @@ struct worker_stats {
   time_histogram ask_times;
 
   std::int64_t check_at = INT64_MIN;  // see worker_checks.cpp
+  // Or a long lap. Other threads read it through `load`.
   std::int64_t long_round_ended = INT64_MIN;
   struct {
     std::int64_t check_at = INT64_MIN;

@@ -66,12 +66,15 @@ void add_queue_metrics(metric_list& to, const worker_list& workers) {
 
 void add_worker_metrics(metric_list& to, const detail::worker& worker, std::int64_t now) {
   const bool is_shared = worker.use == detail::worker_use::actors;
-  const char* const kind = worker.use == detail::worker_use::local ? "local" : "dedicated";
+  const bool is_routing = worker.use == detail::worker_use::routing;
+  const char* const kind = worker.use == detail::worker_use::local ? "local"
+                           : is_routing                            ? "routing"
+                                                                   : "dedicated";
   const metric_labels labels{{"worker", is_shared ? std::to_string(worker.number) : kind}};
   const detail::worker_stats& stats = worker.stats;
   to.add({"worker_busy_seconds_total", "Time of the rounds in which actors have run."}, labels,
          seconds_of(stats.busy_ns));
-  if (is_shared) {
+  if (is_shared || is_routing) {
     to.add({"worker_delay_seconds", "Time since the worker has last looked for new messages."},
            labels, seconds_of(static_cast<std::uint64_t>(stats.round_age(now))));
   }

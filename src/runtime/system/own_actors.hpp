@@ -37,8 +37,13 @@ class thread_pool {
   std::size_t next_ = 0;
 };
 
-/// The worker on which a top-level actor starts: see network_worker.hpp.
-enum class own_home : std::uint8_t { any, beside_network, of_shard };
+/// The worker on which an actor starts: see network_worker.hpp.
+enum class own_home : std::uint8_t {
+  any,             ///< never a routing thread, so the actor may run handlers of the program
+  beside_network,  ///< a routing thread; a child stays with its parent
+  of_shard,        ///< for a shard actor
+  of_data,         ///< for a data shard: with its parent, unless the node has many workers
+};
 
 struct own_options {
   casty::mailbox mailbox = {};

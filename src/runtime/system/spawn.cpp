@@ -1,4 +1,5 @@
-// Spawns actors. Children start on the worker of their parent, except blocking actors and routees.
+// Spawns actors. Children start on the worker of their parent, except blocking actors, routees,
+// and the children of actors on a routing thread.
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -42,6 +43,7 @@ struct spawn_request {
   std::string_view remote_path = {};  // path of the remote actor, if this is its proxy
   std::uint16_t exempt_messages = 0;  // see `own_options`
   bool is_own = false;                // from `spawn_own` or `spawn_internal`
+  own_home home = own_home::any;      // only of a child
 };
 
 // Each worker takes numbers in ranges, so that workers do not compete for the shared counter.
@@ -54,7 +56,7 @@ struct spawn_request {
 }
 
 cell* make_cell(system_services& system, worker_inbox* home, const spawn_request& request) {
-  const auto& [parent, first, name, options, remote_path, exempt_messages, is_own] = request;
+  const auto& [parent, first, name, options, remote_path, exempt_messages, is_own, place] = request;
   check_name(name);
   if (first.operations() == nullptr && first.as_outcome() != outcome::stopped) {
     throw error(errc::bad_behavior,
@@ -136,6 +138,36 @@ actor_handle spawn_on_other_worker(system_services& system, worker& home,
   return (parent->flags & (stopping | restarting)) != 0;
 }
 
+// Starts a child on another worker. False if its parent stops, or the system terminates.
+bool spawn_migrated(system_services& system, worker& home, const spawn_request& request,
+                    actor_handle& made) {
+  cell* parent = request.parent;
+  return !is_stopping_children(parent) && pool_of(system).before_shutdown([&] {
+    std::vector<actor_handle>& children = rare_data_of(parent).migrated_children;
+    if (children.size() == children.capacity()) {
+      children.reserve(2 * children.size() + 1);
+    }
+    cell* actor = make_cell(system, home.inbox, request);
+    envelope* adoption = make_system_message<nothing>(system_message::adopt, handle_of(actor));
+    actor->flags |= unadopted | migrated;
+    actor->next_sibling = static_cast<std::uint32_t>(children.size());
+    children.push_back(handle_of(actor));
+    ++parent->rare->children;
+    made = self_of(actor);
+    send_to(*home.inbox, adoption);
+    return true;
+  });
+}
+
+// Data shards run no handlers of the program, and are cheapest beside their shard actors. With many
+// workers, they need more cores than that.
+[[nodiscard]] bool leaves_routing_thread(worker& parent_worker, own_home home) noexcept {
+  constexpr std::size_t many_workers = 4;
+  return parent_worker.use == worker_use::routing && home != own_home::beside_network &&
+         (home != own_home::of_data ||
+          pool_of(parent_worker.system).workers.size() >= many_workers);
+}
+
 actor_handle spawn_settled(worker& parent_worker, const spawn_request& request,
                            bool may_share_workers = true) {
   cell* parent = request.parent;
@@ -152,6 +184,12 @@ actor_handle spawn_settled(worker& parent_worker, const spawn_request& request,
       return made;
     }
     pool.check_thread_limit(may_share_workers);
+  }
+  if (leaves_routing_thread(parent_worker, request.home)) {
+    worker_pool& pool = pool_of(parent_worker.system);
+    if (actor_handle made; spawn_migrated(pool, home_for_entity(pool), request, made)) {
+      return made;
+    }
   }
   cell* actor = make_cell(parent_worker.system, parent_worker.inbox, request);
   if (is_stopping_children(parent)) {
@@ -172,27 +210,6 @@ mailbox counting(const mailbox& requested) {
   return {.capacity = counts_handled | (requested.capacity + 1),  // and the message that is handled
           .overflow = requested.overflow == overflow::drop_new ? overflow::backpressure
                                                                : requested.overflow};
-}
-
-// Starts a child on another worker. False if its parent stops, or the system terminates.
-bool spawn_migrated(system_services& system, worker& home, const spawn_request& request,
-                    actor_handle& made) {
-  cell* parent = request.parent;
-  return !is_stopping_children(parent) && pool_of(system).before_shutdown([&] {
-    std::vector<actor_handle>& children = rare_data_of(parent).migrated_children;
-    if (children.size() == children.capacity()) {
-      children.reserve(2 * children.size() + 1);
-    }
-    cell* actor = make_cell(system, home.inbox, request);
-    envelope* adoption = make_system_message<nothing>(system_message::adopt, handle_of(actor));
-    actor->flags |= unadopted | migrated;
-    actor->next_sibling = static_cast<std::uint32_t>(children.size());
-    children.push_back(handle_of(actor));
-    ++parent->rare->children;
-    made = self_of(actor);
-    send_to(*home.inbox, adoption);
-    return true;
-  });
 }
 
 actor_handle spawn_on(system_services& system, worker& home, const spawn_request& request) {
@@ -358,7 +375,7 @@ actor_handle spawn_internal(system_services* system, behavior_base&& first, std:
   if (system->terminated.load(std::memory_order_acquire)) {
     throw error(errc::system_terminated, "a terminated system cannot spawn actors");
   }
-  return spawn_on(*system, *pool_of(*system).workers.front(),
+  return spawn_on(*system, home_for_proxy(pool_of(*system)),
                   {nullptr, first, {}, options, path, 0, true});
 }
 
@@ -379,7 +396,8 @@ actor_handle spawn_own_child(cell* parent, behavior_base&& first, std::string_vi
                              const own_options& options) {
   worker& current = *worker::current();
   const spawn_options settled{options.mailbox, options.dispatcher};
-  const spawn_request request{parent, first, name, settled, {}, options.exempt_messages};
+  spawn_request request{parent, first, name, settled, {}, options.exempt_messages};
+  request.home = options.home;
   worker* const home =
       options.pool == nullptr ? nullptr : options.pool->next_worker(current.system);
   actor_handle made;

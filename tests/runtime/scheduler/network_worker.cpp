@@ -3,8 +3,12 @@
 
 #include <atomic>
 #include <chrono>
+#include <future>
 #include <map>
+#include <memory>
+#include <set>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -12,7 +16,9 @@
 
 #include "casty/cluster.hpp"
 #include "casty/persistence.hpp"
+#include "casty/runtime/metrics.hpp"
 #include "runtime/system/own_actors.hpp"
+#include "support/observed_account.hpp"
 
 namespace network_worker_test {
 
@@ -63,8 +69,7 @@ struct computing_node {
   casty::clustered_actor_system node;
 };
 
-TEST_CASE(
-    "runtime/scheduler/network_worker: entities leave the first of two workers if it is busy") {
+TEST_CASE("runtime/scheduler/network_worker: busy entities use both of two workers") {
   computing_node t(2);
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
 
@@ -76,22 +81,99 @@ TEST_CASE(
   CHECK(elsewhere >= 10);
 }
 
-TEST_CASE(
-    "runtime/scheduler/network_worker: shards start on the first worker, unless there are 4") {
-  for (const unsigned workers : {2U, 3U, 4U, 8U}) {
-    computing_node t(workers);
-    casty::detail::worker_pool& pool = casty::detail::pool_of(*casty::detail::services_of(t.node));
+/// Blocks one worker with an ordinary actor, as long as it exists.
+class blocked_worker {
+ public:
+  explicit blocked_worker(casty::actor_system& system) {
+    const auto begun = std::make_shared<std::promise<unsigned>>();
+    std::future<unsigned> worker = begun->get_future();
+    const auto block = [begun, end = end_.get_future().share()](int /*any*/) {
+      begun->set_value(casty::detail::worker::current()->number);
+      end.wait();
+      return casty::behaviors::same;
+    };
+    system.spawn(casty::behaviors::receive<int>(block)).tell(0);
+    number = worker.get();
+  }
 
-    std::map<unsigned, int> homes;
+  unsigned number = 0;
+
+ private:
+  std::promise<void> end_;
+};
+
+TEST_CASE("runtime/scheduler/network_worker: shards start on routing threads, but no entity does") {
+  namespace detail = casty::detail;
+  for (const unsigned workers : {1U, 2U, 3U, 4U, 8U, 16U}) {
+    computing_node t(workers);
+    detail::worker_pool& pool = detail::pool_of(*detail::services_of(t.node));
+
+    std::set<const detail::worker*> homes{&detail::home_beside_network(pool),
+                                          &detail::home_for_proxy(pool)};
     for (int shard = 0; shard < 12; ++shard) {
-      ++homes[casty::detail::home_for_shard(pool).number];
+      homes.insert(&detail::home_for_shard(pool));
     }
 
-    CHECK(homes[0] == (workers < 4 ? 12 : 0));
-    CHECK((homes[1] != 0) == (workers == 4));
-    CHECK(casty::detail::home_beside_network(pool).number == (workers < 8 ? 0 : 1));
-    CHECK(casty::detail::runs_replicators(*pool.workers[1]) == (workers == 8));
+    CHECK(pool.workers.size() == workers);
+    CHECK(homes.size() == (workers < 8 ? 1 : 2 + (workers / 8)));
+    for (const detail::worker* const each : homes) {
+      CHECK(each->use == detail::worker_use::routing);
+    }
+    CHECK(t.ask_all(0).rbegin()->first < workers);
+    CHECK(casty::metrics_of(t.node).find("casty_worker_delay_seconds")->series.size() ==
+          workers + 1);
   }
+}
+
+TEST_CASE("runtime/scheduler/network_worker: a node without shards has no routing thread") {
+  casty::clustered_actor_system node({.workers = 1, .log = casty::log_level::error});
+
+  CHECK(casty::detail::home_for_proxy(pool_of(*casty::detail::services_of(node))).number == 0);
+}
+
+TEST_CASE("runtime/scheduler/network_worker: entities start beside a blocked worker") {
+  computing_node t(2);
+  const casty::detail::worker_pool& pool = pool_of(*casty::detail::services_of(t.node));
+  const blocked_worker blocked(t.node);
+  while (!pool.workers[blocked.number]->has_long_turns()) {
+    std::this_thread::yield();
+  }
+
+  CHECK(t.ask_all(0)[1 - blocked.number] == 60);
+}
+
+TEST_CASE(
+    "runtime/scheduler/network_worker: a node routes and replicates with its worker blocked") {
+  std::atomic<bool> is_stored = false;
+  casty::cluster_options options{.required_quorum = 1, .workers = 1, .log = casty::log_level::off};
+  casty::clustered_actor_system healthy(options);
+  options.seed_nodes = {healthy.address()};
+  casty::clustered_actor_system node(options);
+  const auto spawn = [](casty::clustered_actor_system& host) {
+    const auto account = [journal = casty::in_memory_journal()](const std::string& id) {
+      return observed::account(id, journal);
+    };
+    return host.spawn(
+        casty::behaviors::sharded(account,
+                                  {.num_shards = 4, .replication = {.replicas = 1, .min_acks = 1}}),
+        "accounts");
+  };
+  (void)spawn(healthy);
+  const auto accounts = spawn(node);
+  const blocked_worker blocked(node);
+
+  const auto result = std::make_shared<std::promise<void>>();
+  std::future<void> first_reply = result->get_future();
+  for (int id = 0; id < 40; ++id) {
+    node.ask<observed::Deposit>(accounts[std::to_string(id)].exactly_once(), 1)
+        .then([result, &is_stored](const auto& balance) {
+          if (balance && !is_stored.exchange(true)) {
+            result->set_value();
+          }
+        });
+  }
+
+  CHECK(first_reply.wait_for(std::chrono::seconds(60)) == std::future_status::ready);
 }
 
 TEST_CASE("runtime/scheduler/network_worker: own actors pass a crowd, and do not starve it") {
