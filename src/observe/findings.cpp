@@ -36,6 +36,19 @@ std::int64_t waited_ns(const actor_row& row) {
   return static_cast<std::int64_t>(row.seconds.value_or(0) * 1e9);
 }
 
+std::string effect_of_blocking(const detail::worker& blocked) {
+  switch (blocked.use) {
+    case detail::worker_use::actors:
+      return "It blocks worker " + std::to_string(blocked.number) + ", and all actors on it.";
+    case detail::worker_use::routing:
+      return "It blocks a routing thread; look for a callback that blocks.";
+    case detail::worker_use::local:
+      return "Messages wait for its local worker.";
+    default:
+      return "Messages wait for its dedicated thread.";
+  }
+}
+
 // Returns the actors that it names.
 std::vector<std::string> add_blocked_handlers(std::vector<finding>& to, detail::worker_pool& system,
                                               std::int64_t now) {
@@ -44,18 +57,20 @@ std::vector<std::string> add_blocked_handlers(std::vector<finding>& to, detail::
     const std::optional<actor_row> row = blocker_of(*each);
     const std::int64_t age = each->stats.round_age(now);
     const bool is_shared = each->use == detail::worker_use::actors;
-    if (!row || age <= detail::stall_ns || (!is_shared && each->inbox->empty())) {
+    const bool is_problem = is_shared || each->use == detail::worker_use::routing;
+    if (!row || age <= detail::stall_ns || (!is_problem && each->inbox->empty())) {
       continue;
     }
-    const std::string consequence =
-        is_shared ? "It blocks worker " + std::to_string(each->number) + ", and all actors on it."
-        : each->use == detail::worker_use::local ? "Messages wait for its local worker."
-                                                 : "Messages wait for its dedicated thread.";
     named.push_back(row->shown_path());
+    if (row->name.starts_with("performer of ") && !is_problem) {
+      to.push_back({"blocked_handler",
+                    "A " + row->name + " has not returned for " + seconds_text(age) + '.', false});
+      continue;
+    }
     to.push_back({"blocked_handler",
                   named.back() + ' ' + row->activity + ", and has not returned for " +
-                      seconds_text(age) + ". " + consequence,
-                  is_shared});
+                      seconds_text(age) + ". " + effect_of_blocking(*each),
+                  is_problem});
   }
   const std::optional<detail::stall> last = system.measures.long_handler.get();
   if (last && now - last->seen_at < remembered_ns &&
@@ -67,6 +82,36 @@ std::vector<std::string> add_blocked_handlers(std::vector<finding>& to, detail::
                                          ", " + ago_text(now - last->seen_at) + '.'});
   }
   return named;
+}
+
+// A worker is overloaded if it is busy, and its actors have lately waited long for a turn. No
+// single actor need be busy then, so the finding names the message that takes most of the time.
+void add_overloaded_workers(std::vector<finding>& to, detail::worker_pool& system,
+                            std::int64_t now) {
+  std::vector<const detail::worker_inbox*> overloaded;
+  for (const auto& each : system.workers) {
+    if (each->stats.round_age(now) != 0 &&
+        detail::load(each->stats.long_round_ended) > now - second_ns) {
+      overloaded.push_back(each->inbox);
+    }
+  }
+  const auto ranking = system.measures.busiest.read(now);
+  std::map<std::string, std::uint64_t> times;
+  for (const auto& [sampled, time] : ranking.items) {
+    const std::string message(detail::name_of_label(sampled.message));
+    if (std::ranges::count(overloaded, detail::load(sampled.actor.actor->owner)) != 0 &&
+        sampled.message != detail::other_label && !detail::is_own_label(message)) {
+      times[message] += time;
+    }
+  }
+  // A process that was only suspended for a moment has spent little time in handlers.
+  if (times.empty() || static_cast<double>(ranking.total) / 1e9 < ranking.seconds / 2) {
+    return;
+  }
+  const auto most = std::ranges::max_element(times, {}, [](auto& each) { return each.second; });
+  to.push_back({"overloaded_workers", "Handlers overload " + std::to_string(overloaded.size()) +
+                                          " of " + std::to_string(system.workers.size()) +
+                                          " workers, mostly with " + most->first + '.'});
 }
 
 void add_slow_journal(std::vector<finding>& to, const detail::system_measures& measures,
@@ -282,6 +327,7 @@ std::vector<finding> finder::findings_of(detail::worker_pool& system, const acto
   const std::int64_t now = system.now().count();
   std::vector<finding> found;
   const std::vector<std::string> blocking = add_blocked_handlers(found, system, now);
+  add_overloaded_workers(found, system, now);
   add_slow_journal(found, system.measures, survey, now);
   add_cycles(found, survey, surveyed_at, now);
   add_restart_loops(found, system.measures, now);

@@ -171,8 +171,9 @@ std::string inspector::overview() {
   std::vector<finding> findings = finder_.findings_of(pool_, surveyed->actors, surveyed->taken_at);
   if (const std::shared_ptr<const node_report> reported = report()) {
     // A fault of another node is often the cause of slow journals and failed asks here.
-    const auto place = std::ranges::find_if(
-        findings, [](const finding& each) { return each.kind != "blocked_handler"; });
+    const auto place = std::ranges::find_if(findings, [](const finding& each) {
+      return each.kind != "blocked_handler" && each.kind != "overloaded_workers";
+    });
     findings.insert(place, reported->findings.begin(), reported->findings.end());
   }
   const std::optional<finding> unready = check_ready();

@@ -147,6 +147,11 @@ class Troubles:
         program.run("block", 3600)
         self.await_finding(program, "/user/blocker handles Block", "It blocks worker")
 
+    def test_overloaded_workers(self):
+        [node] = self.start_nodes(1, workers=1)
+        node.run("overload", 200)
+        self.await_finding(node, "Handlers overload 1 of 1 workers, mostly with Block")
+
     def test_a_slow_journal(self):
         program = self.start()
         program.run("keep-saving", "savings")

@@ -209,7 +209,11 @@ class attempt_queue {
     auto attempting = behaviors::receive<attempt_order>(
         [function = settings_.function, runner = ctx_.self()](actor_context<attempt_order>& ctx,
                                                               const attempt_order& order) {
-          run_attempt(*function, order, ref_access::get(ctx.self()).actor, runner);
+          cell* const self = ref_access::get(ctx.self()).actor;
+          name_table& names = system_of(self)->names;  // the label is for observers
+          names.set_label(number_of(self), "performer of " + std::string(function->name));
+          run_attempt(*function, order, self, runner);
+          names.set_label(number_of(self), std::nullopt);
           return behaviors::same;
         });
     return ref_access::make<attempt_order>(
