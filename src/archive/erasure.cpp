@@ -12,6 +12,7 @@
 #include "archive/part_client.hpp"
 #include "casty/sharding/entity_type.hpp"
 #include "cluster/services/entity_erasure.hpp"
+#include "core/errc_traits.hpp"
 #include "core/error_detail.hpp"
 #include "core/reject_if.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
@@ -96,7 +97,7 @@ class eraser {
 
   // The owner may not have spawned the type yet.
   static void throw_if_lasting(errc failure) {
-    if (detail::is_lasting(failure) && failure != errc::unknown_type) {
+    if (detail::traits_of(failure).is_lasting && failure != errc::unknown_type) {
       throw error(failure, failure == errc::not_event_sourced
                                ? "only an event-sourced entity can be erased"
                            : failure == errc::bad_argument

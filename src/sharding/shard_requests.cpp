@@ -1,12 +1,12 @@
 #include "sharding/shard_requests.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <iterator>
 #include <utility>
 
 #include "casty/core/detail/identified_request.hpp"
+#include "core/errc_traits.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 
 namespace casty::sharding {
@@ -177,11 +177,7 @@ void shard_requests::ended(std::uint64_t number, errc failure, const detail::ask
   open_request& open = found->second;
   const bool has_failed = failure == errc::no_reply || failure == errc::start_failed;
   open.without_reply = has_failed ? open.without_reply + 1 : 0;
-  // A timeout means that the entity has skipped the attempt.
-  constexpr std::array final_failures{
-      errc{},     errc::not_event_sourced, errc::schema_mismatch, errc::too_large,
-      errc::full, errc::timeout,           errc::handler_failed,  errc::key_reused};
-  const bool is_final = std::ranges::find(final_failures, failure) != final_failures.end() ||
+  const bool is_final = failure == errc{} || detail::traits_of(failure).ends_request ||
                         open.without_reply == without_reply_max ||
                         (failure == errc::overloaded && open.failures == 0);
   if (is_final) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "casty/cluster/system.hpp"
+#include "core/errc_traits.hpp"
 #include "persistence/admission.hpp"
 #include "runtime/actor/entity_markers.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
@@ -489,7 +490,7 @@ void start_request(const actor_handle& shard, std::unique_ptr<repeated_request> 
 }
 
 shard_event end_of_attempt(std::uint64_t request, errc failure, const ask_state* attempt) {
-  if (!takes_reason(failure)) {  // after a timeout, the attempt may be freed already
+  if (!traits_of(failure).has_reason) {  // after a timeout, the attempt may be freed already
     return sharding::event_for(&sharding::shard::attempt_ended, request, failure, attempt);
   }
   return sharding::runner_event(

@@ -7,6 +7,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "core/errc_traits.hpp"
 #include "core/fork_locks.hpp"
 #include "runtime/services/printable_text.hpp"
 
@@ -76,14 +77,6 @@ std::string_view reason_in(const std::exception_ptr& failure) noexcept {
 
 }  // namespace
 
-bool takes_reason(errc failure) noexcept {
-  return failure == errc::start_failed || failure == errc::persist_failed ||
-         failure == errc::full || failure == errc::too_large || failure == errc::overloaded ||
-         failure == errc::handler_failed || failure == errc::key_reused ||
-         failure == errc::unavailable || failure == errc::unknown_type ||
-         failure == errc::schema_mismatch;
-}
-
 reason_scope::reason_scope(std::string_view reason) noexcept
     : outer_key_(std::exchange(current_reason_key, 0)) {
   if (!reason.empty()) {
@@ -102,7 +95,7 @@ std::string reason_scope::current() noexcept {
 }
 
 void attach_reason(ask_state* block, errc failure) noexcept {
-  if (takes_reason(failure) && current_reason_key != 0) {
+  if (traits_of(failure).has_reason && current_reason_key != 0) {
     std::memcpy(reinterpret_cast<char*>(block + 1), &current_reason_key, sizeof(std::uint64_t));
     __atomic_store_n(&block->has_replier, replier_with_reason, __ATOMIC_RELEASE);
   }
@@ -119,7 +112,7 @@ void fail_with_reason(const ask_state* ask, errc failure, std::string_view reaso
 }
 
 std::string reason_of_ask(const ask_state* block, errc failure) noexcept {
-  if (!takes_reason(failure) ||
+  if (!traits_of(failure).has_reason ||
       __atomic_load_n(&block->has_replier, __ATOMIC_ACQUIRE) != replier_with_reason) {
     return {};
   }

@@ -14,10 +14,8 @@
 
 namespace casty::detail {
 
-[[nodiscard]] bool takes_reason(errc failure) noexcept;
-
-/// While it exists, asks that this thread drops or refuses with such a code get a reason.
-/// It must not exist across an await.
+/// While it exists, asks that this thread drops or refuses get the reason, if their code
+/// `has_reason`. It must not exist across an await.
 class reason_scope {
  public:
   /// Escapes and shortens the text, and cuts it before a password.
