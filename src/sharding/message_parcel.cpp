@@ -4,6 +4,9 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <variant>
+
+#include "sharding/request_identity.hpp"
 
 namespace casty::detail {
 
@@ -23,9 +26,7 @@ message_parcel::message_parcel(const parcel_descriptor& type, const shard_header
                                std::string&& id, void* message)
     : shard_parcel(route), type_(type), id_(std::move(id)), message_(message) {
   is_urgent = type.plain->is_urgent;
-  if (carries_key(header)) [[unlikely]] {
-    key = take_key(id_);
-  }
+  decode_identity(*this, id_);
 }
 
 message_parcel::~message_parcel() = default;
@@ -52,9 +53,7 @@ void message_parcel::deliver_ask(const actor_handle& entity,
 
 // Has the steps of `actor_ref<shard_traffic<Protocol>>::tell`.
 void message_parcel::send(const actor_handle& peer) {
-  if (carries_key(header)) [[unlikely]] {
-    append_key(id_, key);
-  }
+  encode_identity(*this, id_);
   const auto tag = static_cast<std::uint16_t>(messages_of<shard_control>::size + type_.position);
   envelope* const open = empty_envelope(peer, tag, *type_.with_route);
   if (peer.table != 0) {
@@ -74,13 +73,14 @@ void message_parcel::drop(const actor_handle& shard, dead_letter_reason reason) 
 }
 
 identified_request message_parcel::identity() const noexcept {
-  if (type_.request == nullptr || header.request == 0) {
-    return {.ask = ask()};
+  const request_identity found = type_.request == nullptr ? request_identity() : identity_of(*this);
+  if (const auto* const id = std::get_if<request_id>(&found)) {
+    return {.id = *id, .operations = type_.request, .ask = ask()};
   }
-  return {.id = {header.origin, header.request, header.request - header.older},
-          .operations = type_.request,
-          .ask = ask(),
-          .key = key};
+  if (const auto* const keyed = std::get_if<request_key>(&found)) {
+    return {.id = {header.origin}, .operations = type_.request, .ask = ask(), .key = *keyed};
+  }
+  return {.ask = ask()};
 }
 
 envelope* message_parcel::seal_for(const actor_handle& receiver, std::uint16_t tag) {

@@ -1,4 +1,5 @@
-// The keys of `once_for`: their hashes, and their form between nodes.
+// The keys of `once_for`: their hashes, and the form of keys and request numbers between nodes.
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -8,6 +9,7 @@
 #include <openssl/evp.h>
 
 #include "casty/sharding/detail/request_route.hpp"
+#include "sharding/request_identity.hpp"
 
 namespace casty::detail {
 
@@ -15,6 +17,9 @@ namespace {
 
 constexpr std::size_t key_bytes_max = 255;
 constexpr std::size_t sent_key_bytes = 4 * sizeof(std::uint64_t);
+
+// No numbered request has such a header, because its oldest open number would be negative.
+bool carries_key(const shard_header& header) noexcept { return header.older > header.request; }
 
 // Journals contain these hashes, so they never change.
 std::array<std::uint64_t, 2> first_of_sha256(byte_view bytes) {
@@ -59,6 +64,54 @@ request_key take_key(std::string& entity) noexcept {
   const request_key key{next(), next(), next(), next()};
   entity.resize(entity.size() - sent_key_bytes);
   return key;
+}
+
+request_identity identity_of(const shard_parcel& parcel) noexcept {
+  const shard_header& header = parcel.header;
+  if (header.request == 0) {
+    return {};
+  }
+  if (carries_key(header)) {
+    return parcel.key;
+  }
+  return request_id{header.origin, header.request, header.request - header.older};
+}
+
+void set_identity(shard_parcel& parcel, const request_identity& identity) noexcept {
+  shard_header& header = parcel.header;
+  if (const auto* const key = std::get_if<request_key>(&identity)) {
+    parcel.key = *key;
+    header.request = 1;
+    header.older = 2;
+  } else if (const auto* const id = std::get_if<request_id>(&identity)) {
+    header.request = id->number;
+    header.older =
+        static_cast<std::uint32_t>(std::min<std::uint64_t>(id->number - id->open_from, UINT32_MAX));
+  } else {
+    header.request = 0;
+    header.older = 0;
+  }
+}
+
+void encode_identity(const shard_parcel& parcel, std::string& entity) {
+  if (carries_key(parcel.header)) [[unlikely]] {
+    append_key(entity, parcel.key);
+  }
+}
+
+void decode_identity(shard_parcel& parcel, std::string& entity) noexcept {
+  if (carries_key(parcel.header)) [[unlikely]] {
+    parcel.key = take_key(entity);
+  }
+}
+
+std::optional<std::string> decoded_entity(const shard_header& header, const std::string& entity) {
+  if (!carries_key(header)) [[likely]] {
+    return std::nullopt;
+  }
+  std::string id = entity;
+  (void)take_key(id);
+  return id;
 }
 
 }  // namespace casty::detail

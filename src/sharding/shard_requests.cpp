@@ -8,6 +8,7 @@
 #include "casty/core/detail/identified_request.hpp"
 #include "core/errc_traits.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
+#include "sharding/request_identity.hpp"
 
 namespace casty::sharding {
 
@@ -30,6 +31,8 @@ std::uint32_t ticks_until(duration deadline) noexcept {
 }
 
 constexpr auto is_urgent_request = [](const auto& open) { return open.request->is_urgent; };
+
+bool has_key(const repeated_request& request) noexcept { return request.key.schema != 0; }
 
 // Ordinary requests cannot use up the capacity for urgent ones.
 std::size_t limit_for(const repeated_request& request, std::size_t ordinary) noexcept {
@@ -93,7 +96,7 @@ void shard_requests::begin_waiting(std::uint64_t epoch) {
       ticks_of_skipping_ = ticks_until(missed_deadline_);
       continue;
     }
-    if (waiting_.front().request->key.schema != 0) {
+    if (has_key(*waiting_.front().request)) {
       const cluster::feature_permission permission = host_.permit_keys();
       if (permission.is == cluster::feature_permission::state::waits) {
         break;  // until the next tick
@@ -131,15 +134,12 @@ bool shard_requests::is_skipped(const open_request& waiting) const noexcept {
 
 void shard_requests::send(std::uint64_t number, open_request& sent, std::uint64_t epoch) {
   const std::uint64_t oldest = by_entity_.lower_bound({sent.request->entity(), 0})->second;
-  const std::uint64_t older = std::min<std::uint64_t>(number - oldest, UINT32_MAX);
-  parcel_ptr attempt = sent.request->attempt(
-      host_.self(), {.request = number,
-                     .older = static_cast<std::uint32_t>(older),
-                     .sender = sent.request->sender});
-  if (sent.request->key.schema != 0) {  // see `carries_key`
-    attempt->key = sent.request->key;
-    attempt->header.request = 1;
-    attempt->header.older = 2;
+  parcel_ptr attempt =
+      sent.request->attempt(host_.self(), {.request = number, .sender = sent.request->sender});
+  if (has_key(*sent.request)) {
+    detail::set_identity(*attempt, sent.request->key);
+  } else {
+    detail::set_identity(*attempt, detail::request_id{.number = number, .open_from = oldest});
   }
   sent.attempt = request_attempt(attempt->ask());
   sent.attempt.follow(sent.request->ask());
@@ -149,10 +149,11 @@ void shard_requests::send(std::uint64_t number, open_request& sent, std::uint64_
 }
 
 // If the shard table of this node lacks the raised epoch, the next tick tries again.
-void shard_requests::refused(std::uint64_t number, errc failure, std::uint64_t epoch) {
+void shard_requests::refused(std::uint64_t number, detail::number_refusal refusal,
+                             std::uint64_t epoch) {
   auto ended = open_.extract(number);
   by_entity_.erase({ended.mapped().request->entity(), number});
-  if (ended.mapped().failures != 0 && failure == detail::number_refused) {
+  if (ended.mapped().failures != 0 && refusal == detail::number_refusal::this_attempt) {
     ended.mapped().request->fail(errc::unavailable);
     return;
   }
@@ -170,8 +171,8 @@ void shard_requests::ended(std::uint64_t number, errc failure, const detail::ask
   if (found == open_.end() || !found->second.attempt.is(attempt)) {
     return;
   }
-  if (failure == detail::number_refused || failure == detail::number_never_valid) {
-    refused(number, failure, epoch);
+  if (const auto refusal = detail::decode_refusal(failure)) {
+    refused(number, *refusal, epoch);
     return;
   }
   open_request& open = found->second;

@@ -14,6 +14,7 @@
 #include "casty/core/duration.hpp"
 #include "casty/core/error.hpp"
 #include "casty/sharding/detail/repeated_request.hpp"
+#include "persistence/detail/number_refusal.hpp"
 #include "sharding/parcel_queue.hpp"
 #include "sharding/request_attempt.hpp"
 #include "sharding/shard_host.hpp"
@@ -64,7 +65,7 @@ class shard_requests {
   };
 
   void begin_waiting(std::uint64_t epoch);
-  void refused(std::uint64_t number, errc failure, std::uint64_t epoch);
+  void refused(std::uint64_t number, detail::number_refusal refusal, std::uint64_t epoch);
   [[nodiscard]] bool has_stood_for(std::uint32_t ticks) const noexcept;
   [[nodiscard]] bool is_skipped(const open_request& waiting) const noexcept;
   void send(std::uint64_t number, open_request& sent, std::uint64_t epoch);

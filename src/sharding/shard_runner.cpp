@@ -10,6 +10,7 @@
 #include "runtime/services/printable_text.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/list_dealer.hpp"
+#include "sharding/request_identity.hpp"
 #include "sharding/traced_parcel.hpp"
 #include "sharding/wake/wake_list.hpp"
 
@@ -455,10 +456,8 @@ const actor_handle* entity_for(shard_runner& runner, const shard_header& header,
 
 const actor_handle* entity_for_request(shard_runner& runner, const shard_header& header,
                                        const std::string& id) {
-  if (carries_key(header)) [[unlikely]] {
-    std::string without_key = id;
-    (void)take_key(without_key);
-    (void)runner.meter().count_message(without_key);
+  if (const std::optional<std::string> plain_id = decoded_entity(header, id)) [[unlikely]] {
+    (void)runner.meter().count_message(*plain_id);
     return nullptr;
   }
   if (runner.meter().count_message(id) || runner.checks_asks()) [[unlikely]] {

@@ -8,6 +8,7 @@
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/wire/codec.hpp"
 #include "persistence/detail/applied_requests.hpp"
+#include "persistence/detail/number_refusal.hpp"
 
 namespace casty::detail {
 
@@ -86,7 +87,9 @@ bool request_records::settle(const request_scope& request, const void* message,
     const bool may_be_applied =
         id.number >= floors.first << request_number_shift ||
         (recorded != senders_.end() && recorded->second.replies.contains(id.number));
-    request.operations().fail(message, may_be_applied ? number_refused : number_never_valid);
+    const number_refusal refusal =
+        may_be_applied ? number_refusal::this_attempt : number_refusal::all_attempts;
+    request.operations().fail(message, encode_refusal(refusal));
     return true;
   }
   if (!senders_.contains(id.sender)) {
@@ -98,7 +101,7 @@ bool request_records::settle(const request_scope& request, const void* message,
     return false;
   }
   if (applied == known.replies.end()) {
-    request.operations().fail(message, number_refused);
+    request.operations().fail(message, encode_refusal(number_refusal::this_attempt));
   } else {
     request.reply_again(message, applied->second);
   }

@@ -23,11 +23,6 @@ struct request_id {
 /// A sender begins with the epoch of the shard, shifted by so many bits.
 inline constexpr unsigned request_number_shift = 20;
 
-/// The failures of a request whose number an earlier cluster may have used. The first one means
-/// that this attempt was not applied, and the second one that no attempt was.
-inline constexpr errc number_refused = errc::conflict;
-inline constexpr errc number_never_valid = errc::bad_argument;
-
 /// Identifies a request of `once_for`, in place of a `request_id`.
 struct request_key {
   std::uint64_t high = 0;  // of the hash of the caller's key

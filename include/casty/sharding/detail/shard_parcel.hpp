@@ -52,9 +52,6 @@ struct shard_header {
 
 /// A request of `once_for` has its `request_key` behind the id in `routed::entity`, and no number.
 /// A further field would change the schema of all messages, and make each one longer.
-[[nodiscard]] inline bool carries_key(const shard_header& header) noexcept {
-  return header.older > header.request;
-}
 void append_key(std::string& entity, const request_key& key);
 /// Removes the key from the text.
 [[nodiscard]] request_key take_key(std::string& entity) noexcept;
