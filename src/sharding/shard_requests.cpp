@@ -6,9 +6,12 @@
 #include <utility>
 
 #include "casty/core/detail/identified_request.hpp"
+#include "core/check.hpp"
 #include "core/errc_traits.hpp"
+#include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "sharding/request_identity.hpp"
+#include "sharding/type_limits.hpp"
 
 namespace casty::sharding {
 
@@ -93,7 +96,6 @@ void shard_requests::begin_waiting(std::uint64_t epoch) {
     if (is_skipped(waiting_.front())) {
       waiting_.front().request->fail(errc::timeout);
       waiting_.pop_front();
-      ticks_of_skipping_ = ticks_until(missed_deadline_);
       continue;
     }
     if (has_key(*waiting_.front().request)) {
@@ -112,6 +114,7 @@ void shard_requests::begin_waiting(std::uint64_t epoch) {
     if (std::exchange(is_new_session_, false)) {
       last_number_ = std::max(last_number_, epoch << detail::request_number_shift);
     }
+    CASTY_CHECK(open_.empty() || open_.rbegin()->first < last_number_, "request numbers grow");
     const auto begun = open_.emplace(last_number_, std::move(waiting_.front())).first;
     waiting_.pop_front();
     by_entity_.emplace(begun->second.request->entity(), begun->first);
@@ -125,11 +128,22 @@ bool shard_requests::has_stood_for(std::uint32_t ticks) const noexcept {
          ticks_until(waiting_.front().request->deadline) - waiting_.front().ticks_left > ticks;
 }
 
-// Otherwise each request would begin just before its deadline. See `late_asks`.
-bool shard_requests::is_skipped(const open_request& waiting) const noexcept {
-  const detail::ask_state* const caller = waiting.request->ask();
-  return ticks_of_skipping_ != 0 && waiting.request->deadline <= missed_deadline_ &&
-         caller != nullptr && detail::is_late(caller);
+// Only a request that has reached its own deadline in this queue counts as expired. A caller that
+// has merely stopped waiting does not show an overload.
+bool shard_requests::is_skipped(const open_request& waiting) {
+  const repeated_request& request = *waiting.request;
+  const bool has_waited = waiting.ticks_left != ticks_until(request.deadline);
+  const bool is_late = waiting.ticks_left == 0 ||
+                       (has_waited && request.ask() != nullptr && detail::is_late(request.ask()));
+  const duration left = duration::nanoseconds(tick_time.count() * waiting.ticks_left);
+  return is_late &&
+         late_.skips({left, detail::pack_timeout(request.deadline)}, host_.limits().now());
+}
+
+void shard_requests::check_invariants() const {
+  const auto is_open = [this](const auto& each) { return open_.contains(each.first); };
+  CASTY_CHECK(by_entity_.size() == open_.size(), "the index by entity has each open request");
+  CASTY_CHECK(std::ranges::none_of(refused_, is_open), "no number is both open and refused");
 }
 
 void shard_requests::send(std::uint64_t number, open_request& sent, std::uint64_t epoch) {
@@ -196,7 +210,6 @@ void shard_requests::ended(std::uint64_t number, errc failure, const detail::ask
 }
 
 void shard_requests::tick(std::uint64_t epoch) {
-  ticks_of_skipping_ -= ticks_of_skipping_ == 0 ? 0 : 1;
   const bool is_served = ++ticks_without_end_ <= ticks_to_wait_max;
   ticks_of_backlog_ = is_served && !waiting_.empty() ? ticks_of_backlog_ + 1 : 0;
   const auto count_down = [](open_request& each) {
@@ -209,8 +222,7 @@ void shard_requests::tick(std::uint64_t epoch) {
   std::ranges::for_each(refused_, count_down, &decltype(refused_)::value_type::second);
   std::ranges::for_each(waiting_, count_down);
   if (!waiting_.empty() && waiting_.front().ticks_left == 0 && epoch != 0) {
-    missed_deadline_ = waiting_.front().request->deadline;
-    ticks_of_skipping_ = ticks_until(missed_deadline_);
+    (void)is_skipped(waiting_.front());  // late requests are skipped from now on
   }
   std::erase_if(refused_, [](const auto& each) { return each.second.ticks_left == 0; });
   std::erase_if(by_entity_, [&](const auto& key) { return open_.at(key.second).ticks_left == 0; });
@@ -236,6 +248,7 @@ void shard_requests::tick(std::uint64_t epoch) {
     send(number, each, epoch);
   }
   begin_waiting(epoch);
+  check_invariants();
   is_ticking_ = !open_.empty() || !refused_.empty() || !waiting_.empty();
   if (is_ticking_) {
     host_.wake_after(shard_timer::requests, tick_time);

@@ -15,6 +15,7 @@
 #include "casty/core/error.hpp"
 #include "casty/sharding/detail/repeated_request.hpp"
 #include "persistence/detail/number_refusal.hpp"
+#include "sharding/late_asks.hpp"
 #include "sharding/parcel_queue.hpp"
 #include "sharding/request_attempt.hpp"
 #include "sharding/shard_host.hpp"
@@ -67,7 +68,8 @@ class shard_requests {
   void begin_waiting(std::uint64_t epoch);
   void refused(std::uint64_t number, detail::number_refusal refusal, std::uint64_t epoch);
   [[nodiscard]] bool has_stood_for(std::uint32_t ticks) const noexcept;
-  [[nodiscard]] bool is_skipped(const open_request& waiting) const noexcept;
+  [[nodiscard]] bool is_skipped(const open_request& waiting);
+  void check_invariants() const;
   void send(std::uint64_t number, open_request& sent, std::uint64_t epoch);
 
   shard_host& host_;
@@ -78,9 +80,7 @@ class shard_requests {
   // The entities and numbers of `open_`. Each attempt names the oldest open request to its entity.
   std::set<std::pair<std::string, std::uint64_t>> by_entity_;
   std::uint64_t last_number_ = 0;
-  // A request has reached this deadline before its first attempt, so late ones are not sent.
-  duration missed_deadline_;
-  std::uint32_t ticks_of_skipping_ = 0;
+  late_asks late_;  // for `waiting_`
   std::uint32_t ticks_without_end_ = 0;
   std::uint32_t ticks_of_backlog_ = 0;  // in which requests have waited, while others have ended
   bool is_new_session_ = true;
