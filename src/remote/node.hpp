@@ -33,6 +33,7 @@
 #include "net/peer/endpoint.hpp"
 #include "remote/known_peer.hpp"
 #include "remote/outbound_queue.hpp"
+#include "remote/peer_crashes.hpp"
 #include "remote/pending_table.hpp"
 #include "remote/received_asks.hpp"
 #include "remote/refusal_log.hpp"
@@ -162,6 +163,8 @@ class node final : public detail::remote_node,
   [[nodiscard]] traffic_counts traffic();
   /// Whether messages of actors take seconds to a peer, or do not arrive. On the network's thread.
   [[nodiscard]] bool has_bad_link(const std::string& address);
+  /// @thread  Any.
+  [[nodiscard]] peer_crashes& crashes() noexcept { return crashes_; }
 
   // node_link
   void publish(const detail::actor_handle& actor, const void* protocol) override;
@@ -500,6 +503,7 @@ class node final : public detail::remote_node,
   std::set<std::string> members_;
   std::set<std::string> lost_;       // nodes that were not reached again since their loss
   std::set<std::string> departing_;  // nodes that have said goodbye, until their connection ends
+  peer_crashes crashes_;
   net::endpoint endpoint_;
 };
 

@@ -18,6 +18,11 @@
 
 namespace casty::remote {
 
+peer_crashes* crashes_seen_by(const detail::system_services& system) noexcept {
+  detail::node_link* const link = system.node.load(std::memory_order_acquire);
+  return link == nullptr ? nullptr : &static_cast<node*>(link)->crashes();
+}
+
 void node::system_terminated() {
   {
     const std::lock_guard lock(mutex_);
@@ -73,6 +78,10 @@ void node::lost(const std::string& address, net::lane lane, const net::lost_mess
     endpoint_.add_chosen(address);  // the endpoint forgets this with the node
   }
   const bool has_terminated = departing_.erase(address) != 0;
+  if (losses.incarnation != 0 && !has_terminated) {
+    crashes_.process_ended(address);
+  }
+  crashes_.forget(address);
   const outbound_queue::losses lost = channel_to(address)->forget(losses);
   for (const outbound_queue::lost_message& each : lost.messages) {
     lose_message({address, each.incarnation, each.actor}, each.fingerprint,
@@ -319,6 +328,9 @@ void node::connected(const std::string& address, net::lane lane) {
     return;
   }
   channel_to(address)->set_version(endpoint_.version_of(address, lane));
+  if (!net::is_client_address(address)) {
+    crashes_.connected(address);
+  }
   detail::note_unreachable(address, {});
   lost_.erase(address);
   departing_.erase(address);
@@ -328,6 +340,12 @@ void node::connected(const std::string& address, net::lane lane) {
 }
 
 void node::disconnected(const std::string& address, net::lane lane, std::string_view reason) {
+  if (lane == net::lane::user) {
+    crashes_.disconnected(address);
+  }
+  if (reason == net::connection_refused && !departing_.contains(address)) {
+    crashes_.process_ended(address);
+  }
   if (lane != net::lane::user) {
     if (receiver_ != nullptr && reason == net::connection_refused) {
       receiver_->connection_refused(address);

@@ -198,9 +198,8 @@ void shard::route_early() {
 // Drops the messages that have waited for a whole `newer_table_timeout`.
 void shard::expire_early() {
   for (; old_early_ > 0 && !early_.empty(); --old_early_) {
-    parcel_ptr late = std::move(early_.front());
+    drop(std::move(early_.front()), dead_letter_reason::peer_lost);
     early_.pop_front();
-    drop(std::move(late), dead_letter_reason::peer_lost);
   }
   old_early_ = early_.size();
   if (!early_.empty()) {
@@ -361,6 +360,7 @@ void shard::owner_changed(const shard_owner& owner) {
   if (owner.member != 0) {
     peers_.set_address(owner.member, owner.address);
   }
+  requests_.owner_changed(owner);
   is_tentative_ = owner.is_tentative;
   if (owner.epoch == epoch_) {
     owner_ = owner.member;  // it was removed; messages wait for the next one

@@ -23,6 +23,8 @@ constexpr std::uint32_t ticks_to_wait_max = 10;
 // Links report their losses. These times are in case an attempt is lost without notice.
 constexpr std::uint32_t ticks_of_first_silence = 600;
 constexpr std::uint32_t ticks_after_new_epoch = 50;
+// Lets the other shard actors of the node count the same crash.
+constexpr std::uint32_t ticks_before_verdict = 5;
 constexpr std::uint32_t doublings_max = 8;
 // The entity cannot start, or its handler fails or does not reply. More attempts would only keep
 // the entity from working.
@@ -157,9 +159,34 @@ void shard_requests::send(std::uint64_t number, open_request& sent, std::uint64_
   }
   sent.attempt = request_attempt(attempt->ask());
   sent.attempt.follow(sent.request->ask());
+  sent.suspicion.begin_attempt(owners_);
   sent.epoch = epoch;
   sent.ticks_to_wait = ticks_of_first_silence << std::min(sent.silences, doublings_max);
   route_(std::move(attempt));
+}
+
+bool shard_requests::end_attempt(open_request& open, errc failure) {
+  open.attempt = {};
+  open.suspicion.end_turn();
+  if (failure != errc::unavailable ||
+      !open.suspicion.count_crash(owners_, *open.request, host_.limits().meter().type) ||
+      !open.suspicion.is_suspect()) {
+    return false;
+  }
+  open.ticks_to_wait = ticks_before_verdict;
+  return true;
+}
+
+// Without this, only one suspect would be sent in each tick.
+void shard_requests::send_next_suspect(std::uint64_t epoch) {
+  for (auto& [number, each] : open_) {
+    if (each.suspicion.is_suspect() && each.is_due() && !each.suspicion.is_culprit()) {
+      if (each.suspicion.take_turn(owners_)) {
+        send(number, each, epoch);
+      }
+      return;
+    }
+  }
 }
 
 // If the shard table of this node lacks the raised epoch, the next tick tries again.
@@ -173,6 +200,7 @@ void shard_requests::refused(std::uint64_t number, detail::number_refusal refusa
   }
   ended.mapped().failures = 0;
   ended.mapped().attempt = {};
+  ended.mapped().suspicion.end_turn();
   refused_.insert(std::move(ended));
   if (number < epoch << detail::request_number_shift) {
     begin_waiting(epoch);
@@ -201,19 +229,28 @@ void shard_requests::ended(std::uint64_t number, errc failure, const detail::ask
     if (failure != errc{}) {
       open.request->fail(failure);
     }
+    const bool was_suspect = open.suspicion.is_suspect();
     open_.erase(found);
+    if (was_suspect) [[unlikely]] {
+      send_next_suspect(epoch);
+    }
     begin_waiting(epoch);
     return;
   }
-  open.attempt = {};
   open.ticks_to_wait = std::min(1U << std::min(open.failures++, 4U), ticks_to_wait_max);
+  (void)end_attempt(open, failure);
 }
 
 void shard_requests::tick(std::uint64_t epoch) {
   const bool is_served = ++ticks_without_end_ <= ticks_to_wait_max;
   ticks_of_backlog_ = is_served && !waiting_.empty() ? ticks_of_backlog_ + 1 : 0;
-  const auto count_down = [](open_request& each) {
+  const auto count_down = [this](open_request& each) {
     each.attempt.follow(each.request->ask());
+    if (each.is_due() && each.suspicion.is_culprit()) {
+      each.suspicion.give_up(*each.request, host_.limits().meter().type);
+      each.ticks_left = 0;
+      return;
+    }
     if (--each.ticks_left == 0) {
       each.request->fail(errc::timeout);
     }
@@ -235,6 +272,7 @@ void shard_requests::tick(std::uint64_t epoch) {
     if (--each.ticks_to_wait != 0) {
       continue;
     }
+    request_attempt silent;
     // The open attempt may still be applied. But its reply must not count: it may be a refusal
     // without events, and the next attempt may be applied.
     if (!each.attempt.is(nullptr)) {
@@ -244,8 +282,17 @@ void shard_requests::tick(std::uint64_t epoch) {
       }
       ++each.failures;
       ++each.silences;
+      // The end of that attempt is still in the mailbox, and names the ask by its address.
+      silent = std::move(each.attempt);
+      if (end_attempt(each, errc::unavailable)) {
+        continue;
+      }
     }
-    send(number, each, epoch);
+    if (each.suspicion.take_turn(owners_)) {
+      send(number, each, epoch);
+    } else {
+      each.ticks_to_wait = 1;
+    }
   }
   begin_waiting(epoch);
   check_invariants();

@@ -15,6 +15,7 @@
 #include "casty/core/error.hpp"
 #include "casty/sharding/detail/repeated_request.hpp"
 #include "persistence/detail/number_refusal.hpp"
+#include "sharding/crash_suspicion.hpp"
 #include "sharding/late_asks.hpp"
 #include "sharding/parcel_queue.hpp"
 #include "sharding/request_attempt.hpp"
@@ -50,11 +51,15 @@ class shard_requests {
   void ended(std::uint64_t number, errc failure, const detail::ask_state* attempt,
              std::uint64_t epoch);
   void tick(std::uint64_t epoch);
+  void owner_changed(const detail::shard_owner& owner) { owners_.add(owner); }
   /// This node is not the same member any more, so it cannot repeat requests that it has sent.
   void end_session();
 
  private:
   struct open_request {
+    /// The next tick would send it.
+    [[nodiscard]] bool is_due() const noexcept { return attempt.is(nullptr) && ticks_to_wait == 1; }
+
     std::unique_ptr<repeated_request> request;
     std::uint32_t ticks_left = 0;     // until the deadline
     std::uint32_t ticks_to_wait = 0;  // until the next attempt
@@ -63,6 +68,7 @@ class shard_requests {
     std::uint32_t silences = 0;
     std::uint64_t epoch = 0;       // in which `attempt` was sent
     request_attempt attempt = {};  // the last one
+    crash_suspicion suspicion = {};
   };
 
   void begin_waiting(std::uint64_t epoch);
@@ -71,6 +77,9 @@ class shard_requests {
   [[nodiscard]] bool is_skipped(const open_request& waiting);
   void check_invariants() const;
   void send(std::uint64_t number, open_request& sent, std::uint64_t epoch);
+  /// Ends a failed attempt. True if a crash has made the request a suspect, which then pauses.
+  [[nodiscard]] bool end_attempt(open_request& open, errc failure);
+  void send_next_suspect(std::uint64_t epoch);
 
   shard_host& host_;
   std::function<void(parcel_ptr)> route_;
@@ -79,6 +88,7 @@ class shard_requests {
   std::map<std::uint64_t, open_request> refused_;  // by their former number
   // The entities and numbers of `open_`. Each attempt names the oldest open request to its entity.
   std::set<std::pair<std::string, std::uint64_t>> by_entity_;
+  recent_owners owners_;
   std::uint64_t last_number_ = 0;
   late_asks late_;  // for `waiting_`
   std::uint32_t ticks_without_end_ = 0;
