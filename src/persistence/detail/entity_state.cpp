@@ -160,6 +160,12 @@ bool entity_state::settle(const request_scope& request, const void* message) {
                           log_.admitted().floors);
 }
 
+bool entity_state::settle_read(const request_scope& request, const void* message) {
+  const bool has_new_key =
+      request.has_key() && (keys_ == nullptr || !live_keys().contains(request.key()));
+  return !has_new_key && settle(request, message);
+}
+
 void entity_state::apply_new(const std::vector<stored_value>& events) {
   begin_change();
   for (const stored_value& each : events) {

@@ -61,6 +61,8 @@ class entity_state {
   // A command.
   /// Replies to a request that was applied before. False for a new request.
   [[nodiscard]] bool settle(const request_scope& request, const void* message);
+  /// The same for a handler that can only read. It stores no key, so it needs no space for one.
+  [[nodiscard]] bool settle_read(const request_scope& request, const void* message);
   /// An event handler that throws leaves the state incomplete, and `end_change` is not reached.
   void begin_change() noexcept { is_changing_ = true; }
   void end_change() noexcept { is_changing_ = false; }

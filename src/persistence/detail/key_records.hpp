@@ -43,6 +43,9 @@ class key_records {
   void drop_before(wall_ms time);
   /// Keeps only the hashes and the times. A repetition then fails with no_reply.
   void erase() noexcept;
+  [[nodiscard]] bool contains(const request_key& key) const {
+    return entries_.contains({key.high, key.low});
+  }
   [[nodiscard]] std::size_t size() const noexcept { return entries_.size(); }
   [[nodiscard]] bool is_half_full(const message_limits& limits) const noexcept {
     return 2 * size() >= limits.keys_max || 2 * bytes_ >= bytes_max;

@@ -117,12 +117,13 @@ class entity final : public entity_shell<Commands, Events, Parts, event_state> {
   [[nodiscard]] static constexpr command_handler handler_of() noexcept {
     using made = decltype(std::declval<entity&>().call(std::declval<Message&>()));
     if constexpr (is_task<made>) {
-      return {nullptr, &entity::start_and_apply<Message>, has_draft<Message>,
+      return {nullptr, &entity::start_and_apply<Message>, has_draft<Message>, handler_form::older,
               detail::ask_finder<Message>()};
     } else if constexpr (!has_draft<Message> && std::is_convertible_v<made, behavior<Commands>>) {
       return {&entity::start<Message>, nullptr, false};
     } else {
-      return {&entity::start<Message>, nullptr, has_draft<Message>, detail::ask_finder<Message>()};
+      return {&entity::start<Message>, nullptr, has_draft<Message>, handler_form::older,
+              detail::ask_finder<Message>()};
     }
   }
   template <class... All>

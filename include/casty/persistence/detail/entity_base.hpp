@@ -44,6 +44,10 @@ struct entity_call {
   std::shared_ptr<const open_call> call;  // null: the timer of an actor without a wake list
 };
 
+/// A handler of `behaviors::entity` has a hosted form: it leaves its events to the caller, cannot
+/// pass its `reply_to` on, and fails alone. Without the context, it can only read.
+enum class handler_form : std::uint8_t { older, hosted, hosted_read };
+
 /// The handler of a command, without its types. One function is set. It applies the events, encodes
 /// them into `records`, and gives the next behavior.
 struct command_handler {
@@ -51,10 +55,10 @@ struct command_handler {
   task<void> (*coroutine)(entity_base& entity, void* message, std::vector<stored_value>& records,
                           behavior_base& next);
   bool has_draft;  // it takes a `command_context`
+  handler_form form = handler_form::older;
   // Null if the message is not a request, or if the handler cannot store anything.
   ask_state* (*ask_of)(const void* message) = nullptr;
-  // The type of the message, for a handler of `behaviors::entity`. Such a handler leaves its events
-  // to the caller, cannot pass its `reply_to` on, and fails alone.
+  // The type of the message, for the log. Only the hosted forms have it.
   std::string_view short_form_of = {};
 };
 

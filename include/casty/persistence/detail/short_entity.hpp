@@ -74,7 +74,10 @@ class short_entity final
 
   template <class Message>
   [[nodiscard]] static constexpr command_handler handler_of() noexcept {
-    command_handler made{&decide<Message>, nullptr, true, nullptr, meta::type_name<Message>};
+    constexpr handler_form form = rules::template form<Message>::takes_context
+                                      ? handler_form::hosted
+                                      : handler_form::hosted_read;
+    command_handler made{&decide<Message>, nullptr, true, form, nullptr, meta::type_name<Message>};
     if constexpr (wire::detail::replied_by_entity<Message, result_for<Message>>) {
       made.ask_of = [](const void* message) {
         return reply_access::ask_of(
