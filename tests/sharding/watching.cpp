@@ -61,6 +61,46 @@ TEST_CASE("sharding/watching: 1,000 watchers get a notice, and further ones poll
   CHECK(shown == 1010);
 }
 
+TEST_CASE("sharding/watching: watchers with equal fields share one run of the handler") {
+  till_kit t;
+  std::int64_t shown = 0;
+  t.host();
+  for (int each = 0; each < 100; ++each) {
+    t.kit.system().spawn(
+        watching<Sum>(tills["a"], [&](std::int64_t sum) { shown += sum; }, 1 + each % 2));
+  }
+  t.kit.advance(2s);
+  t.world.sums = 0;
+
+  (void)t.book({.cents = 1});
+
+  CHECK(shown == 50 + 100);
+  CHECK(t.world.sums == 2);
+}
+
+TEST_CASE("sharding/watching: a shared reply ends with a change, an erasure, or its second") {
+  till_kit t;
+  t.host();
+  for (int each = 0; each < 2; ++each) {
+    t.kit.system().spawn(watching<Sum>(tills["a"], [](std::int64_t /*sum*/) {}, 1));
+  }
+  (void)t.book({.cents = 1});
+
+  auto booked = t.kit.system().ask<Book>(tills["a"], Order{.cents = 1});
+  CHECK(t.kit.ask<Sum>(tills["a"], 1).value() == 2);
+  CHECK(booked.get().value() == 2);
+  for (int factor = 0; factor < 100; ++factor) {  // more than the entity keeps
+    CHECK(t.kit.ask<Sum>(tills["a"], factor).value() == 2 * factor);
+  }
+  CHECK(t.kit.system().erase(tills["a"]).get());
+  CHECK(t.kit.ask<Sum>(tills["a"], 1).value() == 0);
+
+  t.kit.advance(1500ms);
+  t.world.sums = 0;
+  CHECK(t.kit.ask<Sum>(tills["a"], 1).value() == 0);
+  CHECK(t.world.sums == 1);
+}
+
 TEST_CASE("sharding/watching: a client sees a change at once, and within 5 s after a failover") {
   till_cluster t;
   std::int64_t last = -1;

@@ -91,7 +91,10 @@ casty::entity_behavior<Till> till(outside& world) {
           },
           [](auto& ctx, Tick m) { ctx.persist(Entry{entry_kind::ticked, m.id}); },
           [](const Books& books, const Read& /*m*/) { return books; },
-          [](const Books& books, const Sum& m) { return books.cents * m.factor; },
+          [&world](const Books& books, const Sum& m) {
+            ++world.sums;
+            return books.cents * m.factor;
+          },
           [](till_context& ctx, const Tag& /*m*/) { ctx.persist(Entry{entry_kind::booked, 0, 1}); },
           [=](till_context& ctx, const casty::answered<Work>& m) {
             end_call(ctx, entry_kind::answered, m.reply);

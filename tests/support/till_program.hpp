@@ -101,6 +101,7 @@ struct outside {
   std::map<std::int64_t, int> actions;  ///< of `after_commit`
   std::map<std::int64_t, std::string> keys;
   std::int64_t applied_events = 0;
+  std::int64_t sums = 0;  ///< runs of the handler of `Sum`
 };
 
 [[nodiscard]] casty::entity_behavior<Till> till(outside& world);

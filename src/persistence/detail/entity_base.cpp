@@ -132,4 +132,8 @@ void add_watcher(entity_base& entity, const actor_ref<entity_changed>& watcher) 
   entity.core().state.add_watcher(watcher);
 }
 
+std::shared_ptr<const void>* shared_reply(entity_base& entity, const shared_read& read) {
+  return entity.core().state.shared_reply(read);
+}
+
 }  // namespace casty::detail

@@ -58,6 +58,7 @@ void entity_state::warn_of_endless_events() const {
 
 // Skipping a gap saves a snapshot, which must not replace a state that another program could read.
 task<void> entity_state::replay() {
+  drop_shared_replies();
   entity_->reset_state();
   requests_.clear();
   keys_.reset();
@@ -129,6 +130,7 @@ bool entity_state::replay_of_user(const stored_value& event, std::uint64_t seque
 }
 
 void entity_state::erase(std::uint64_t sequence) {
+  drop_shared_replies();
   entity_->reset_state();
   requests_.drop_replies();
   if (keys_ != nullptr) {
@@ -168,6 +170,7 @@ bool entity_state::settle_read(const request_scope& request, const void* message
 
 void entity_state::apply_new(const std::vector<stored_value>& events) {
   begin_change();
+  drop_shared_replies();
   for (const stored_value& each : events) {
     [[maybe_unused]] const bool is_known = entity_->replay(each, log_.sequence());
     CASTY_CHECK(is_known, "an entity persists only its own events");
@@ -202,6 +205,34 @@ void entity_state::add_watcher(const actor_ref<entity_changed>& watcher) {
   watchers_->add(watcher, system_of(log_.actor())->now());
 }
 
+std::shared_ptr<const void>* entity_state::shared_reply(const shared_read& read) {
+  if (watchers_ == nullptr) {
+    return nullptr;
+  }
+  const duration now = system_of(log_.actor())->now();
+  if (!watchers_->shares_replies(now)) {
+    watchers_->drop_replies();
+    return nullptr;
+  }
+  wire::byte_buffer request;
+  request.append_varint(read.position);
+  try {
+    if (!read.encode_fields(request, read.request)) {
+      return nullptr;
+    }
+  } catch (const error&) {  // a local request need not fit the limits of an encoding
+    return nullptr;
+  }
+  const byte_view bytes = request.view();
+  return watchers_->reply_for({reinterpret_cast<const char*>(bytes.data()), bytes.size()}, now);
+}
+
+void entity_state::drop_shared_replies() noexcept {
+  if (watchers_ != nullptr) [[unlikely]] {
+    watchers_->drop_replies();
+  }
+}
+
 // A key alone does not make an entity exist, so the write ends with the mark of a blank one.
 pending<journal_status> entity_state::append(std::vector<stored_value>& records,
                                              std::uint64_t epoch) {
@@ -227,7 +258,11 @@ void entity_state::committed() {
     messages_->committed();
   }
   if (watchers_ != nullptr) [[unlikely]] {
-    std::exchange(watchers_, nullptr)->notify(system_of(log_.actor())->now());
+    const duration now = system_of(log_.actor())->now();
+    watchers_->notify(now);
+    if (!watchers_->shares_replies(now)) {
+      watchers_.reset();
+    }
   }
 }
 

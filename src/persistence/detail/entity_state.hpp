@@ -11,6 +11,7 @@
 
 #include "casty/core/detail/deferred_replies.hpp"
 #include "casty/persistence/detail/entity_base.hpp"
+#include "casty/persistence/detail/shared_read.hpp"
 #include "persistence/detail/applied_requests.hpp"
 #include "persistence/detail/entity_snapshots.hpp"
 #include "persistence/detail/key_records.hpp"
@@ -72,6 +73,8 @@ class entity_state {
   [[nodiscard]] stored_value record(const request_scope& request, ask_state* asked,
                                     const deferred_replies& replies);
   void add_watcher(const actor_ref<entity_changed>& watcher);
+  /// See `detail::shared_reply`.
+  [[nodiscard]] std::shared_ptr<const void>* shared_reply(const shared_read& read);
 
   // A write.
   /// If so, `messages().prepare()` must come before `append`.
@@ -100,6 +103,8 @@ class entity_state {
   enum class early_snapshot : std::uint8_t { none, after_write, due };
 
   void warn_of_endless_events() const;
+  /// Comes before each change of a hosted state.
+  void drop_shared_replies() noexcept;
   /// Most entities never get a key, so the first call creates the object. Old keys are dropped.
   [[nodiscard]] key_records& live_keys();
   [[nodiscard]] const message_limits& limits() const noexcept;
@@ -118,7 +123,7 @@ class entity_state {
   request_records requests_;
   std::unique_ptr<entity_messages> messages_;
   std::unique_ptr<key_records> keys_;
-  std::unique_ptr<entity_watchers> watchers_;  // until the next commit
+  std::unique_ptr<entity_watchers> watchers_;
 };
 
 }  // namespace casty::detail

@@ -10,6 +10,7 @@
 #include "casty/meta/fields.hpp"
 #include "casty/persistence/detail/entity_kind.hpp"
 #include "casty/persistence/detail/entity_shell.hpp"
+#include "casty/persistence/detail/shared_read.hpp"
 #include "casty/persistence/detail/short_rules.hpp"
 #include "casty/wire/detail/reply_member.hpp"
 
@@ -121,6 +122,9 @@ class short_entity final
       if constexpr (std::is_void_v<result_for<Message>>) {
         self.call(ctx, message);
         asker.tell(done{});
+      } else if constexpr (meta::contains<messages, watched<Message>>) {
+        const auto read = [&]() -> reply_type { return self.call(ctx, message); };
+        asker.tell(detail::read_once(base, meta::index_of<messages, Message>, message, read));
       } else {
         reply_type reply = self.call(ctx, message);
         if constexpr (is_verdict<reply_type>) {
