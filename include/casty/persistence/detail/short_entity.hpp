@@ -99,7 +99,7 @@ class short_entity final
                               std::vector<stored_value>& records) {
     const auto& self = static_cast<const short_entity&>(base);
     Message& message = *static_cast<Message*>(command);
-    context ctx(base, records);
+    context ctx(base, records);  // NOLINT(misc-const-correctness): handlers change it
     if constexpr (is_watch<Message>) {
       detail::add_watcher(base, message.watcher);
     } else if constexpr (is_outcome<Message>) {
