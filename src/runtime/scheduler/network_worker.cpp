@@ -39,22 +39,21 @@ void pass_network_on(worker& first, cell* /*actor*/, worker_call& /*call*/) noex
   });
 }
 
-}  // namespace
-
-std::vector<worker*> worker_pool::start_routing_threads() {
+// Starts those that are missing. Empty if the platform provides none, or the system has terminated.
+[[nodiscard]] std::vector<worker*> routing_threads_of(worker_pool& pool) {
   std::vector<worker*> threads;
-  std::unique_lock lock(dedicated_mutex);
-  if (owned_platform == nullptr || terminated.load(std::memory_order_acquire)) {
+  std::unique_lock lock(pool.dedicated_mutex);
+  if (pool.owned_platform == nullptr || pool.terminated.load(std::memory_order_acquire)) {
     return threads;
   }
-  for (const auto& each : dedicated_workers) {
+  for (const auto& each : pool.dedicated_workers) {
     if (each->use == worker_use::routing) {
       threads.push_back(each.get());
     }
   }
   try {
-    while (threads.size() < routing_threads_for(workers.size())) {
-      worker* const added = add_dedicated_worker(worker_use::routing);
+    while (threads.size() < routing_threads_for(pool.workers.size())) {
+      worker* const added = pool.add_dedicated_worker(worker_use::routing);
       if (added == nullptr) {
         break;
       }
@@ -62,28 +61,31 @@ std::vector<worker*> worker_pool::start_routing_threads() {
     }
   } catch (const error&) {  // NOLINT(bugprone-empty-catch): fewer threads do the work
   }
-  if (!threads.empty() && first_routing_thread.exchange(threads.front()) == nullptr) {
-    send_to(*first_inbox, make_system_message<worker_call>(system_message::call, actor_handle{},
-                                                           &pass_network_on));
+  if (!threads.empty() && pool.first_routing_thread.exchange(threads.front()) == nullptr) {
+    send_to(*pool.first_inbox, make_system_message<worker_call>(system_message::call,
+                                                                actor_handle{}, &pass_network_on));
   }
   lock.unlock();
-  if (threads.empty() && !has_logged_shared_routing.exchange(true)) {
-    log.write(log_level::warning,
-              "cannot start a routing thread, so a handler that blocks can delay the whole node; "
-              "raise the limit of threads, or run fewer blocking actors",
-              {});
+  if (threads.empty() && !pool.has_logged_shared_routing.exchange(true)) {
+    pool.log.write(
+        log_level::warning,
+        "cannot start a routing thread, so a handler that blocks can delay the whole node; "
+        "raise the limit of threads, or run fewer blocking actors",
+        {});
   }
   return threads;
 }
 
+}  // namespace
+
 worker& home_beside_network(worker_pool& pool) {
-  const std::vector<worker*> threads = pool.start_routing_threads();
+  const std::vector<worker*> threads = routing_threads_of(pool);
   return threads.empty() ? pool.next_worker() : *threads[threads.size() > 1 ? 1 : 0];
 }
 
 worker& home_for_shard(worker_pool& pool) {
   pool.has_shards.store(true, std::memory_order_relaxed);
-  const std::vector<worker*> threads = pool.start_routing_threads();
+  const std::vector<worker*> threads = routing_threads_of(pool);
   if (threads.size() <= first_shard_thread) {
     return threads.empty() ? pool.next_worker() : *threads.front();
   }

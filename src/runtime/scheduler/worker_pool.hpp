@@ -51,9 +51,8 @@ struct worker_pool : system_services, worker_loop {
   /// has no dedicated threads at all, as in the test kit.
   void check_thread_limit(bool may_share_workers);
   void release_thread(worker& dedicated_worker) noexcept override;
-  /// Returns the routing threads, and starts those that are missing: see network_worker.hpp. Empty
-  /// if the platform provides none, or the system has terminated.
-  [[nodiscard]] std::vector<worker*> start_routing_threads();
+  /// The caller holds `dedicated_mutex`.
+  [[nodiscard]] worker* add_dedicated_worker(worker_use use);
 
   [[nodiscard]] std::vector<worker*> all_workers() const;
   [[nodiscard]] actor_system::message_counts totals() const noexcept;
@@ -100,7 +99,6 @@ struct worker_pool : system_services, worker_loop {
     return true;
   }
   [[nodiscard]] worker* free_dedicated_worker();
-  [[nodiscard]] worker* add_dedicated_worker(worker_use use);
   [[nodiscard]] worker_inbox& start_timekeeper() noexcept override;
   [[nodiscard]] worker& worker_at(unsigned number) const noexcept;
   // All workers except the local ones.
