@@ -4,6 +4,7 @@
 #include <exception>
 #include <utility>
 
+#include "cluster/node/store_options.hpp"
 #include "cluster/services/node_services.hpp"
 #include "runtime/system/engine.hpp"
 #include "simulation/plan.hpp"
@@ -41,6 +42,18 @@ client_options options_of_clients(const options& run, log_level log) {
   return settled;
 }
 
+// Without seeds, each node that hosts a type would found a cluster of its own.
+cluster_options options_of_members(const options& run) {
+  cluster_options settled = run.node;
+  if (!settled.storage.empty() && settled.seed_nodes.empty() &&
+      !casty::cluster::has_store(settled) && run.nodes - run.clients > 1) {
+    for (unsigned number = 0; number < run.nodes - run.clients; ++number) {
+      settled.seed_nodes.push_back(address_of(number));
+    }
+  }
+  return settled;
+}
+
 bool runs_client(const node::run_state& machine) noexcept {
   return machine.number >= machine.run.settings.nodes - machine.run.settings.clients;
 }
@@ -55,7 +68,7 @@ node_process::node_process(detail::run_state& run, node::run_state& machine)
       store(run.clockwork, run.log_store, machine.store_link, net),
       incarnation(new_incarnation(run, machine.wall_clock_error)) {
   runs.time().set_wall_error(machine.wall_clock_error);
-  cluster_options settled = run.settings.node;
+  cluster_options settled = options_of_members(run.settings);
   settled.workers = 0;  // the scheduler determines it
   settled.advertise.clear();
   settled.version = machine.version.value_or(settled.version);

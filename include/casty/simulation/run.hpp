@@ -32,7 +32,8 @@ struct options {
   /// Options of each node. The simulation sets the addresses. TLS is not supported, and gives an
   /// error. By default logging is off, but if a seed is selected in the environment, warnings are
   /// logged. `required_quorum` does not delay the start. With any `data_dir`, each node keeps the
-  /// agreed log on its simulated disk; no file is created.
+  /// agreed log on its simulated disk; no file is created. Nodes with `storage` form one cluster:
+  /// without `seed_nodes` or a store for the agreed log, each gets the addresses of all members.
   cluster_options node = {};
   /// Runs each seed twice, and fails if the two runs differ. A difference means that a decision in
   /// the program does not depend on the seed.
