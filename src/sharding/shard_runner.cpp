@@ -442,6 +442,7 @@ step handle_shard_flushed(cell* /*self*/, void* slot, envelope* message) {
 step handle_shard_event(cell* /*self*/, void* slot, envelope* message) {
   const shard_event& event = payload_of<shard_event>(message);
   event.call(*runner_slot::stored_in(slot));
+  runner_slot::stored_in(slot)->order().release();
   runner_slot::stored_in(slot)->review_wake_list();
   runner_slot::stored_in(slot)->measure();
   event.~shard_event();
@@ -451,6 +452,9 @@ step handle_shard_event(cell* /*self*/, void* slot, envelope* message) {
 const actor_handle* entity_for(shard_runner& runner, const shard_header& header,
                                const std::string& id) {
   (void)runner.meter().count_message(id);
+  if (runner.order().may_hold(header)) [[unlikely]] {
+    return nullptr;
+  }
   return runner.logic().entity_for(header, id, runner.has_lease());
 }
 
@@ -465,10 +469,16 @@ const actor_handle* entity_for_request(shard_runner& runner, const shard_header&
       return nullptr;
     }
   }
+  if (runner.order().may_hold(header)) [[unlikely]] {
+    return nullptr;
+  }
   return runner.logic().entity_for(header, id, runner.has_lease());
 }
 
 const actor_handle* peer_for(shard_runner& runner, shard_header& header) {
+  if (runner.order().may_hold(header)) [[unlikely]] {
+    return nullptr;
+  }
   return runner.logic().peer_for(header);
 }
 
@@ -477,14 +487,14 @@ void receive_parcel(shard_runner& runner, parcel_ptr parcel) {
     parcel = std::make_unique<sharding::traced_parcel>(std::move(parcel), current_trace);
   }
   const trace_switch untraced;
-  runner.logic().receive(std::move(parcel));
+  runner.order().receive(std::move(parcel));
   runner.measure();
 }
 
 void start_request(const actor_handle& shard, std::unique_ptr<repeated_request> request) {
   sharding::tell(shard,
                  sharding::single_event([sent = std::move(request)](shard_runner& runner) mutable {
-                   runner.logic().repeat(std::move(sent));
+                   runner.order().start(std::move(sent));
                  }));
 }
 

@@ -19,6 +19,7 @@
 #include "casty/sharding/detail/shard_region.hpp"
 #include "sharding/entity_list.hpp"
 #include "sharding/entity_options.hpp"
+#include "sharding/send_order.hpp"
 #include "sharding/shard.hpp"
 #include "sharding/shard_host.hpp"
 #include "sharding/shard_meter.hpp"
@@ -60,6 +61,7 @@ class shard_runner final : public shard_host {
   shard_runner(const context& ctx, std::shared_ptr<const shard_type> type, std::uint32_t number);
 
   [[nodiscard]] shard& logic() noexcept { return shard_; }
+  [[nodiscard]] send_order& order() noexcept { return order_; }
   [[nodiscard]] bool checks_asks() const noexcept { return checks_asks_; }
   [[nodiscard]] shard_meter& meter() noexcept { return meter_; }
   /// Call it after each event that may change the queues of the shard.
@@ -168,6 +170,7 @@ class shard_runner final : public shard_host {
   actor_handle wake_list_;
   std::uint64_t searched_epoch_ = 0;
   std::map<std::string, std::uint64_t> publisher_epochs_;
+  send_order order_{*this, shard_};
 };
 
 /// Returns a message that lets a shard actor run `call(shard_runner&)`.

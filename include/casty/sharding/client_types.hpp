@@ -37,8 +37,11 @@ future<sharded_ref<Protocol>> cluster_client::sharded(std::string_view type) {
     auto opened = reply.take_future();
     detail::open_client_type(
         *this, {std::string(type), detail::shard_protocol_of<Protocol>(), nullptr,
-                [reply](const detail::shard_actors& shards, const detail::actor_handle& /*none*/) {
-                  reply.tell(sharded_ref<Protocol>(shards));
+                [reply, system = inside(), name = std::string(type)](
+                    const detail::shard_actors& shards, const detail::actor_handle& /*none*/) {
+                  sharded_ref<Protocol> entities(shards);
+                  detail::share_hosted_flag(system, name, entities.is_hosted_);
+                  reply.tell(std::move(entities));
                 },
                 [reply](const error& failure) { reply.fail(failure); }});
     return opened;

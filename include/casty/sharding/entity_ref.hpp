@@ -18,6 +18,7 @@
 #include "casty/cluster/system.hpp"
 #include "casty/persistence/journal.hpp"
 #include "casty/sharding/detail/entity_ask.hpp"
+#include "casty/sharding/detail/hosted_ask.hpp"
 #include "casty/sharding/detail/shard_messages.hpp"
 #include "casty/sharding/detail/shard_number.hpp"
 #include "casty/sharding/detail/typed_request.hpp"
@@ -86,6 +87,10 @@ shard_envelope(std::string, Message) -> shard_envelope<Message>;
 /// Messages from one actor to one entity arrive in order, and at most once. If a member dies,
 /// messages to its entities may be lost. They become dead letters unless the member had
 /// acknowledged them.
+///
+/// An ask to a hosted type is an `exactly_once` request, like an ask by name, and `within` changes
+/// its deadline. After a failure, its retry may arrive behind later messages. docs/sharding.md
+/// lists the requests that casty cannot copy for a retry; those are sent only once.
 ///
 /// A terminating node completes the open asks of its threads. After its termination hooks, their
 /// new asks fail with `errc::system_terminated`, and are not sent.
@@ -180,8 +185,8 @@ class entity_ref {
   [[nodiscard]] auto ask_from(Asker* asker, Fields&&... fields) const {
     return detail::ask_entity<Ask, Message>(
         asker, shard_, id_,
-        [this, asker](detail::ask_state* /*ask*/, Message&& request) {
-          send<Message>(std::move(request), detail::kind_of_asker(asker));
+        [this, asker](detail::ask_state* ask, Message&& request) {
+          send_request<Message>(ask, request, detail::kind_of_asker(asker));
         },
         std::forward<Fields>(fields)...);
   }
@@ -203,9 +208,29 @@ class entity_ref {
   friend detail::entity_ref_order;
   friend detail::outbox_route<entity_ref>;
 
-  entity_ref(const detail::actor_handle& shard, std::string id) noexcept
-      : shard_(shard), id_(std::move(id)) {}
+  entity_ref(const detail::actor_handle& shard, std::string id, bool is_hosted = false) noexcept
+      : shard_(shard), id_(std::move(id)), is_hosted_(is_hosted) {}
 
+  // Moves from `request`.
+  template <class Message>
+  void send_request([[maybe_unused]] detail::ask_state* ask, Message& request,
+                    detail::sender_kind sender) const {
+    if constexpr (detail::retried_by_default<Message>) {
+      if (is_hosted_) {
+        send_retried<Message>(ask, request, sender);
+        return;
+      }
+    }
+    send<Message>(std::move(request), sender);
+  }
+  // Not inline, so that a plain ask stays small.
+  template <class Message>
+  [[gnu::noinline]] void send_retried(detail::ask_state* ask, Message& request,
+                                      detail::sender_kind sender) const {
+    std::unique_ptr<detail::repeated_request> sent(new detail::typed_request<Protocol, Message>(
+        id_, std::move(request), detail::default_request_deadline));
+    detail::start_hosted_ask(ask, shard_, std::move(sent), sender, detail::marked_urgent<Message>);
+  }
   template <class Message, class Given>
   void send(Given&& message, detail::sender_kind sender = detail::sender_kind::unknown) const {
     shard().template tell<detail::routed<Message>>(detail::unaddressed(sender), id_,
@@ -220,6 +245,7 @@ class entity_ref {
 
   detail::actor_handle shard_;
   std::string id_;
+  bool is_hosted_;
 };
 
 /// Orders entity refs by their ids first, consistently with `==`.
@@ -243,7 +269,7 @@ class sharded_ref {
     detail::check_entity_id(id);
     const auto shards = static_cast<std::uint32_t>(shards_->size());
     const auto& shard = (*shards_)[detail::shard_number(id, shards)];
-    return entity_ref<Protocol>(shard, std::move(id));
+    return entity_ref<Protocol>(shard, std::move(id), is_hosted_ != nullptr && *is_hosted_);
   }
   /// The same as `accounts[envelope.id].tell(envelope.message)`.
   template <class Message>
@@ -310,7 +336,7 @@ class sharded_ref {
           const entity_ref<Protocol> entity = (*this)[std::move(sent.id)];
           detail::name_receiver(ask, entity.shard_);
           detail::name_entity(ask, entity.id_);
-          entity.template send<Message>(std::move(sent.message), detail::kind_of_asker(asker));
+          entity.template send_request<Message>(ask, sent.message, detail::kind_of_asker(asker));
         },
         std::move(lambda));
   }
@@ -323,6 +349,7 @@ class sharded_ref {
   explicit sharded_ref(detail::shard_actors shards) noexcept : shards_(std::move(shards)) {}
 
   detail::shard_actors shards_;
+  detail::hosted_flag is_hosted_;  // null for the result of `spawn`
 };
 
 /// Stops the entity that calls it when it has handled the messages in its mailbox, and its children

@@ -56,6 +56,11 @@ struct entity_code;
                                          const shard_protocol& protocol,
                                          const std::shared_ptr<const entity_code>& code,
                                          const entity_options& options);
+/// Like `host_entities`, and marks the type as hosted for the refs of this node and of clients.
+[[nodiscard]] shard_actors host_and_mark(clustered_actor_system& node, std::string_view name,
+                                         const shard_protocol& protocol,
+                                         const std::shared_ptr<const entity_code>& code,
+                                         const entity_options& options);
 
 }  // namespace detail
 
@@ -70,8 +75,10 @@ sharded_ref<Protocol> clustered_actor_system::host(entity_type<Protocol> type,
                                                    const entity_behavior<Protocol>& entity,
                                                    const entity_options& options) {
   if constexpr (detail::is_sendable<Protocol>) {
-    return sharded_ref<Protocol>(detail::host_entities(
+    sharded_ref<Protocol> hosted(detail::host_and_mark(
         *this, type.name(), detail::shard_protocol_of<Protocol>(), entity.code_, options));
+    detail::share_hosted_flag(inside(), type.name(), hosted.is_hosted_);
+    return hosted;
   } else {
     decltype(explain(detail::unsendable_message_of<Protocol>{}))::see();
     detail::throw_error(errc::bad_argument);

@@ -52,6 +52,10 @@ struct changed_type {
   shard_type head = {};                        // without rows
   std::optional<replicated_type> copies = {};  // likewise
   std::vector<changed_row> rows = {};
+
+  // Clients of all releases replace `head.users`, so that list can carry the form of the type.
+  void mark_hosted() { head.users = {0}; }
+  [[nodiscard]] bool is_hosted() const noexcept { return !head.users.empty(); }
 };
 
 /// Renews the lease.

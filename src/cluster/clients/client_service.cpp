@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <vector>
 
+#include "cluster/services/hosted_types.hpp"
+
 namespace casty::cluster {
 
 namespace {
@@ -11,6 +13,19 @@ namespace {
 // Each notice causes a poll. With many clients, several changes share one, and former owners
 // forward the messages meanwhile.
 constexpr std::int64_t notice_delay_a_client_ns = 200'000;
+
+// While a rolling update changes the form of a type, its other members also store events, and so
+// accept requests that are applied once.
+void mark_hosted_types(client_update& update, const cluster_state& state, const gossip& records) {
+  for (auto& [name, changed] : update.types) {
+    const auto hosts_type = [&records, key = hosted_key(name)](const auto& member) {
+      return records.find(member.first, key) != nullptr;
+    };
+    if (std::ranges::any_of(state.members(), hosts_type)) {
+      changed.mark_hosted();
+    }
+  }
+}
 
 }  // namespace
 
@@ -49,6 +64,7 @@ void client_service::serve(const net::node_identity& from, const client_poll& po
   } else if (leases_->renew(now, id, poll.cursor.index)) {
     updated_[id] = from.address;
     client_update update = update_for(*state, poll, id);
+    mark_hosted_types(update, *state, core_()->records());
     if (wishes_keys) {
       update.type_names = std::string(keys_wish) + obstacle_to(features::callers_keys);
     }

@@ -202,6 +202,9 @@ void client_session::accept(const std::string& leader, const client_reply& reply
   }
   for (const auto& [name, type] : update.types) {
     types_.insert(name);
+    if (type.is_hosted()) {
+      events_.type_hosted(name);
+    }
   }
   cursor_ = update.cursor;
   settled_poll_ = reply.number;

@@ -24,6 +24,8 @@ class client_session final : private remote::cluster_messages {
   class listener {
    public:
     virtual void state_changed(const std::vector<cluster_event>& events) = 0;
+    /// A member hosts the type. It comes before the lookups of the same update complete.
+    virtual void type_hosted(const std::string& type) = 0;
     virtual void lease_extended(duration until) = 0;
     virtual void lease_changed(bool is_valid) = 0;
     /// @param reason  Empty if the client terminates.

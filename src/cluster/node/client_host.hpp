@@ -58,6 +58,7 @@ class client_host final : private service_host,
 
   // client_session::listener
   void state_changed(const std::vector<cluster_event>& events) override;
+  void type_hosted(const std::string& type) override { *shards_.hosted().flag_of(type) = true; }
   void lease_extended(duration until) override;
   void lease_changed(bool is_valid) override;
   void session_ended(const cluster_state& last, const std::string& reason) override;

@@ -19,6 +19,7 @@
 #include "casty/cluster/detail/shard_directory.hpp"
 #include "casty/runtime/log.hpp"
 #include "cluster/membership/levels.hpp"
+#include "cluster/services/hosted_types.hpp"
 #include "cluster/services/node_copies.hpp"
 #include "cluster/services/node_journals.hpp"
 #include "cluster/services/shard_allocator.hpp"
@@ -83,6 +84,15 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
 
   // From any thread.
 
+  [[nodiscard]] hosted_types& hosted() noexcept { return hosted_; }
+  /// Sets the flag of a type on this member, and publishes it for the leader's clients.
+  void mark_hosted(const std::string& type, bool is_hosted) {
+    *hosted_.flag_of(type) = is_hosted;
+    transport_.post([this, type, is_hosted] {
+      host_.write_record(hosted_key(type),
+                         is_hosted ? std::optional<std::string>("") : std::nullopt);
+    });
+  }
   [[nodiscard]] std::uint8_t required_level() const noexcept { return required_level_.load(); }
   /// Whether the cluster has agreed on the level of a stored feature. It takes no lock.
   [[nodiscard]] bool has_level_of(feature used) const noexcept {
@@ -205,6 +215,7 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   std::map<std::string, shard_definition> definitions_;  // of types that members use
   casty::detail::member_list members_ = std::make_shared<const std::vector<member_id>>();
   std::map<std::string, std::shared_ptr<casty::detail::shard_observer>, std::less<>> observers_;
+  hosted_types hosted_;
 };
 
 }  // namespace casty::cluster

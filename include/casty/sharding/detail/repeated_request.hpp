@@ -9,7 +9,14 @@
 #include "casty/core/error.hpp"
 #include "casty/sharding/detail/shard_parcel.hpp"
 
+namespace casty::sharding {
+class send_order;
+}  // namespace casty::sharding
+
 namespace casty::detail {
+
+/// Long enough for a failover.
+inline constexpr duration default_request_deadline = duration::seconds(15);
 
 /// A request with its asker.
 class repeated_request {
@@ -17,7 +24,7 @@ class repeated_request {
   explicit repeated_request(duration time) noexcept : deadline(time) {}
   repeated_request(const repeated_request&) = delete;
   repeated_request& operator=(const repeated_request&) = delete;
-  virtual ~repeated_request() = default;
+  virtual ~repeated_request();
 
   [[nodiscard]] virtual const std::string& entity() const noexcept = 0;
   /// Returns a copy to be sent. Its reply goes to the asker, and then the shard actor receives the
@@ -29,12 +36,21 @@ class repeated_request {
   /// Of the caller.
   [[nodiscard]] virtual const ask_state* ask() const noexcept = 0;
   virtual void fail(errc failure) = 0;
+  /// Replaces the default deadline if the caller has chosen a longer timeout with `within`, which
+  /// runs after the request was sent. Returns the added time.
+  [[nodiscard]] duration extend_deadline() noexcept;
 
-  const duration deadline;  // from the start of the request
+  duration deadline;  // from the start of the request
   sender_kind sender = sender_kind::unknown;
   bool avoids_backlog = false;  // it fails at once while the queue of its sender stands
   bool is_urgent = false;
+  bool replaces_plain_ask = false;  // so later tells must not overtake it
   request_key key = {};
+  sharding::send_order* ordered_by = nullptr;  // until its first attempt
+
+ protected:
+  /// Sends the tells that have to precede this request.
+  void begin_attempt();
 };
 
 /// Passes a request to the shard actor of its entity on this node.

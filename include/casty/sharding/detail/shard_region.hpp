@@ -61,7 +61,9 @@ struct entity_access {
   [[nodiscard]] static entity_ref<Protocol> read(wire::input_archive& from) {
     std::string id;
     const actor_handle shard = detail::read_entity(from, detail::identity_of<Protocol>(), id);
-    return entity_ref<Protocol>(shard, std::move(id));
+    return entity_ref<Protocol>(
+        shard, std::move(id),
+        detail::is_hosted_shard(wire::detail::checked(from.refs()).system(), shard));
   }
 };
 

@@ -28,6 +28,7 @@ class typed_request final : public repeated_request {
   [[nodiscard]] const std::string& entity() const noexcept override { return entity_; }
   [[nodiscard]] parcel_ptr attempt(const actor_handle& shard, const shard_header& header) override {
     using reply_type = reply_of<Message>;
+    begin_attempt();
     ask_state* const block = detail::open_ask_for<reply_type, Message>(shard.actor);
     auto asked = ask_access::make<pending<reply_type>>(block);
     routed<Message> sent{header, entity_, request_};
