@@ -182,6 +182,7 @@ inline simulation::report run_scenario(const drawn_settings& settings,
         // A failed run is repeated, and must find the settings that the scenario has changed.
         const std::shared_ptr<void> restore(nullptr, [&](void*) { drawn = settings; });
         promise_run& run = shared.emplace(c, drawn);
+        expect_both_forms(c, drawn.program.is_hosted);
         for (unsigned each = 0; each < drawn.hosts; ++each) {
           run.start(each);
         }

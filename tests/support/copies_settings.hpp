@@ -8,6 +8,7 @@
 #include <string>
 
 #include "casty/testkit/test_system.hpp"
+#include "support/entity_forms.hpp"
 #include "support/replicated_program.hpp"
 #include "support/simulated_members.hpp"
 
@@ -32,6 +33,7 @@ class drawn_settings {
     if (one_in(4)) {
       use_outside_log();
     }
+    program.is_hosted = is_hosted_seed(seed);
     program.is_durable = one_in(2);
     program.replication = {.replicas = one_in(8) ? 3U : 2U,
                            .ack_timeout = scaled(duration::seconds(5))};
@@ -76,6 +78,7 @@ class drawn_settings {
         << " seeds, data_dir '" << node.data_dir << "', replicas " << *program.replication.replicas
         << (program.replication.min_acks ? ", min_acks 1" : "")
         << (node.profile == casty::cluster_profile::fast ? ", fast" : "")
+        << (program.is_hosted ? ", hosted lists" : "")
         << (node.waits_for_started ? ", waits_for_started" : "") << ", started_after "
         << seconds(node.started_after) << ", unreachable_timeout "
         << seconds(node.unreachable_timeout) << ", ack_timeout "

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "support/entity_forms.hpp"
+
 namespace support::replicated {
 
 namespace {
@@ -39,6 +41,37 @@ void read_values(casty::actor_context<Client>& ctx, const simulation::node& node
       });
 }
 
+auto list_events(history& seen) {
+  return casty::on_event<Appended>([&seen](numbers values, const Appended& event) {
+    if (!seen.handled.insert(event.value).second) {
+      seen.replayed.insert(event.value);
+    }
+    values.push_back(event.value);
+    return values;
+  });
+}
+
+// Batches and snapshots have their defaults, unless the settings exclude those.
+casty::sharded_ref<List> host_lists(simulation::node& node, const casty::sharding_options& older,
+                                    history& seen) {
+  casty::entity_options options = hosted_like(older);
+  if (seen.program.commands_per_write == 1) {
+    options.commands_per_write = 1;
+  }
+  if (seen.program.snapshots.events != 0) {
+    options.snapshots = seen.program.snapshots;
+  }
+  const auto commands = casty::on_command<List>(
+      [](casty::entity_context<List, Appended>& ctx, const numbers& values, const Append& message) {
+        ctx.persist(Appended{message.value, std::string(message.padding, 'x')});
+        return values.size();
+      },
+      [](const numbers& values, const Read& /*message*/) { return values; },
+      [](Unload) { passivate_running_entity<List>(); });
+  return node.system().host(casty::entity_type<List>("lists"),
+                            behaviors::entity(numbers{}, list_events(seen), commands), options);
+}
+
 }  // namespace
 
 casty::behavior<List> list(const std::string& id, const casty::journal& journal,
@@ -47,13 +80,7 @@ casty::behavior<List> list(const std::string& id, const casty::journal& journal,
       .entity_id = "lists/" + id,
       .journal = journal,
       .initial_state = numbers{},
-      .on_event = casty::on_event<Appended>([&seen](numbers values, const Appended& event) {
-        if (!seen.handled.insert(event.value).second) {
-          seen.replayed.insert(event.value);
-        }
-        values.push_back(event.value);
-        return values;
-      }),
+      .on_event = list_events(seen),
       .on_command = casty::on_command<List>(
           [](const numbers& values, const Append& message) {
             message.reply_to.tell(values.size());
@@ -105,7 +132,9 @@ void start_program(simulation::node& node, history& seen) {
                                         .journal = journal,
                                         .replication = chosen.replication};
   seen.lists.insert_or_assign(
-      node.number(), node.system().spawn(behaviors::sharded(make_list, options), type_name));
+      node.number(), chosen.is_hosted
+                         ? host_lists(node, options, seen)
+                         : node.system().spawn(behaviors::sharded(make_list, options), type_name));
   if (chosen.has_clients) {
     node.system().spawn(client(node, seen), "client");
   }

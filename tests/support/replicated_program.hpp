@@ -57,6 +57,7 @@ struct settings {
   std::uint32_t commands_per_write = 1;
   std::uint32_t padding = 0;
   bool has_clients = true;
+  bool is_hosted = false;
 };
 
 /// A reply has shown this value at this position of a list.

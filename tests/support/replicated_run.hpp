@@ -15,6 +15,7 @@
 
 #include "casty/testkit/test_system.hpp"
 #include "support/admin_request.hpp"
+#include "support/entity_forms.hpp"
 #include "support/real_stack_checks.hpp"
 #include "support/replicated_copies.hpp"
 #include "support/simulated_members.hpp"
@@ -31,6 +32,7 @@ class drawn_run {
     options.node.workers = one_of({1U, 2U});
     options.node.data_dir = one_of({"", "data"});
     options.node.profile = one_of({casty::cluster_profile::standard, casty::cluster_profile::fast});
+    program.is_hosted = is_hosted_seed(seed);
     program.is_durable = one_of({false, true});
     program.replication.replicas = one_of({1U, 2U, 2U});
     program.replication.min_acks = one_of<std::optional<std::uint32_t>>({std::nullopt, 1U});
@@ -218,6 +220,7 @@ inline simulation::report run_drawn(drawn_run& drawn,
         const std::shared_ptr<void> restore(nullptr,
                                             [&](void*) { drawn.options.node = first_options; });
         checked_run& run = shared.run.emplace(c, shared.seen);
+        expect_both_forms(c, drawn.program.is_hosted);
         if (drawn.is_watched) {
           run.copies.begin();
         }
