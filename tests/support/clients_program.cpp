@@ -8,6 +8,7 @@
 #include "cluster/services/node_services.hpp"
 #include "support/admin_request.hpp"
 #include "support/data_program.hpp"
+#include "support/entity_forms.hpp"
 #include "support/simulated_members.hpp"
 
 namespace support::clients {
@@ -36,6 +37,30 @@ casty::behavior<Wallet> wallet(const std::string& id, const casty::journal& jour
             m.reply_to.tell(booked);
             return behaviors::same;
           })});
+}
+
+casty::sharded_ref<Wallet> open_wallets(simulation::node& node, const run_settings& chosen) {
+  using bookings = std::vector<Booked>;
+  const casty::journal journal =
+      chosen.replicates_wallets ? node.journal("wallets.db") : node.shared_journal("wallets");
+  casty::sharding_options options{.num_shards = 3, .journal = journal};
+  if (chosen.replicates_wallets) {
+    options.replication.replicas = 2;
+  }
+  if (!chosen.hosts_wallets) {
+    const auto make = [journal](const std::string& id) { return wallet(id, journal); };
+    return node.system().spawn(behaviors::sharded(make, options), "wallets");
+  }
+  const auto hosted = behaviors::entity(
+      bookings(),
+      casty::on_event<Booked>([](bookings& booked, const Booked& e) { booked.push_back(e); }),
+      casty::on_command<Wallet>(
+          [](casty::entity_context<Wallet, Booked>& ctx, const Book& m) {
+            ctx.persist(Booked{m.booking, m.cents});
+            return m.booking;
+          },
+          [](const bookings& booked, const Audit& /*m*/) { return booked; }));
+  return node.system().host(casty::entity_type<Wallet>("wallets"), hosted, hosted_like(options));
 }
 
 // A paused former owner handles its mailbox late, so each incarnation checks the order by itself.
@@ -246,13 +271,6 @@ void start_member(simulation::node& node, observations& seen, const run_settings
       [&seen](const casty::member_up& event) {
         seen.expect(event.member.address.starts_with("node"), "a client is not a member");
       });
-  const casty::journal journal =
-      chosen.replicates_wallets ? node.journal("wallets.db") : node.shared_journal("wallets");
-  casty::sharding_options of_wallets{.num_shards = 3, .journal = journal};
-  if (chosen.replicates_wallets) {
-    of_wallets.replication.replicas = 2;
-  }
-  const auto make_wallet = [journal](const std::string& id) { return wallet(id, journal); };
   const auto make_recorder = [&seen, &node](const std::string& /*id*/) {
     return recorder(node.number(), seen);
   };
@@ -264,7 +282,7 @@ void start_member(simulation::node& node, observations& seen, const run_settings
   named.options.name = "data";
   (void)system.spawn(behaviors::singleton(make_clerk), "clerk");
   start_workloads(node, seen,
-                  {system.spawn(behaviors::sharded(make_wallet, of_wallets), "wallets"),
+                  {open_wallets(node, chosen),
                    system.spawn(behaviors::sharded(make_recorder, chosen.recorders), "recorders"),
                    data::open_data(node, named)});
   system.started();
@@ -294,7 +312,7 @@ bool do_only_members_own(const client_run& run, unsigned member) {
 }  // namespace
 
 run_settings::run_settings(std::uint64_t seed, unsigned members, unsigned clients)
-    : options(three_founders(seed, members + clients)) {
+    : options(three_founders(seed, members + clients)), hosts_wallets(is_hosted_seed(seed)) {
   options.length = {};
   options.clients = clients;
   options.client.seed_nodes = options.node.seed_nodes;
@@ -435,6 +453,7 @@ simulation::report run_program(const run_settings& chosen,
       },
       [&](simulation::cluster& c, observations& seen) {
         seen.nodes = &c;
+        expect_both_forms(c, chosen.hosts_wallets);
         client_run run{c, seen};
         scenario(run);
         c.check(seen.broken, seen.broken.empty());

@@ -69,6 +69,7 @@ struct run_settings {
   data::data_settings data;
   casty::sharding_options recorders = {.num_shards = 6};
   bool replicates_wallets = false;
+  bool hosts_wallets;  // otherwise they have the older form
 };
 
 struct node_handles {
