@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "support/archive_scenarios.hpp"
-#include "support/seed_range.hpp"
+#include "support/seed_search.hpp"
 
 namespace {
 
@@ -25,14 +25,12 @@ TEST_CASE("archive/transfers: both commands can be repeated after a kill at each
 }
 
 TEST_CASE("archive/transfers: a fault during each command changes no result") {
-  const support::seed_range seeds = support::chosen_seeds();
-  for (std::uint64_t seed = seeds.first; seed <= seeds.last; ++seed) {
-    CAPTURE(seed);
+  support::explore([](std::uint64_t seed) {
     move_plan plan = move_of_seed(seed);
     plan.fault_at = 1 + (seed % 7);
     plan.kills_runner = seed % 11 < 2;
-    CHECK_NOTHROW(run_move(plan));
-  }
+    return report_of_move(plan);
+  });
 }
 
 }  // namespace

@@ -158,7 +158,8 @@ inline void import_and_check(const bank& target, const move_plan& plan,
   };
   c.eventually(
       "remembered entities start",
-      [&] { return std::ranges::all_of(exported.bookings, has_started); }, 60s);
+      [&] { return plan.to.is_hosted || std::ranges::all_of(exported.bookings, has_started); },
+      60s);
   books found = target.read();
   check_moment(c, found, exported, plan.is_final);
   for (unsigned number = 0; number < account_count; ++number) {
@@ -179,21 +180,28 @@ inline void import_and_check(const bank& target, const move_plan& plan,
   }
 }
 
-inline void run_move(move_plan plan) {
+/// Returns the report of the import.
+inline simulation::report report_of_move(move_plan plan) {
   const folder files;
   const std::string path = files.file("bank.archive");
   exported_bank exported;
   plan.to.awaits_import = true;
   with_bank(plan.from,
             [&](const bank& source) { exported = export_under_load(source, plan, path); });
-  with_bank(plan.to, [&](const bank& target) { import_and_check(target, plan, exported, path); });
+  return with_bank(plan.to,
+                   [&](const bank& target) { import_and_check(target, plan, exported, path); });
 }
+
+inline void run_move(move_plan plan) { (void)report_of_move(std::move(plan)); }
 
 /// Nine consecutive seeds have all pairs of storages.
 inline move_plan move_of_seed(std::uint64_t seed) {
-  return {.from = {seed, static_cast<storage>(seed % 3), seed % 4 == 0 ? 13U : 8U},
-          .to = {seed, static_cast<storage>(seed / 3 % 3), seed % 4 < 2 ? 8U : 13U},
-          .is_final = seed % 5 < 2};
+  move_plan plan{.from = {seed, static_cast<storage>(seed % 3), seed % 4 == 0 ? 13U : 8U},
+                 .to = {seed, static_cast<storage>(seed / 3 % 3), seed % 4 < 2 ? 8U : 13U},
+                 .is_final = seed % 5 < 2};
+  plan.from.is_hosted = plan.to.is_hosted =
+      is_hosted_seed(seed) && plan.from.kind != storage::pinned && plan.to.kind != storage::pinned;
+  return plan;
 }
 
 }  // namespace support::archived

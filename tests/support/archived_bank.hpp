@@ -15,6 +15,7 @@
 #include "casty/persistence.hpp"
 #include "cluster/services/node_services.hpp"
 #include "support/data_cluster.hpp"
+#include "support/entity_forms.hpp"
 #include "support/folder.hpp"
 
 namespace support::archived {
@@ -75,6 +76,7 @@ struct bank_plan {
   std::optional<std::string> name_prefix = "bank/";
   std::function<void(simulation::node&, const casty::journal&)> add_actors = {};
   std::function<void(simulation::node&)> prepare = {};
+  bool is_hosted = false;  // such accounts cannot be pinned, and are not remembered
 };
 
 /// The times count the beginnings and ends of all writes.
@@ -124,6 +126,25 @@ inline casty::sharding_options options_for(const bank_plan& plan, const casty::j
   return options;
 }
 
+// With an even seed, snapshots are only a cache, as by default.
+inline casty::sharded_ref<Account> host_accounts(const bank_plan& plan, simulation::node& node,
+                                                 const casty::journal& journal) {
+  casty::entity_options options = hosted_like(options_for(plan, journal));
+  if (plan.seed % 2 != 0) {
+    options.snapshots = {.events = 3, .keep = 1, .deletes_events = true};
+  }
+  const auto hosted = behaviors::entity(
+      entries(),
+      casty::on_event<Booked>([](entries& booked, Booked event) { booked.push_back(event.entry); }),
+      casty::on_command<Account>(
+          [](casty::entity_context<Account, Booked>& ctx, const Book& m) {
+            ctx.persist(Booked{m.entry});
+            return m.entry;
+          },
+          [](const entries& booked, const GetEntries& /*m*/) { return booked; }));
+  return node.system().host(casty::entity_type<Account>("accounts"), hosted, options);
+}
+
 inline void start_bank(const bank_plan& plan, simulation::node& node, bank_state& state) {
   if (plan.prepare) {
     plan.prepare(node);
@@ -139,7 +160,9 @@ inline void start_bank(const bank_plan& plan, simulation::node& node, bank_state
     return account("bank/" + id, journal);
   };
   state.accounts.insert_or_assign(
-      node.number(), node.system().spawn(behaviors::sharded(factory, options), plan.type));
+      node.number(), plan.is_hosted
+                         ? host_accounts(plan, node, journal)
+                         : node.system().spawn(behaviors::sharded(factory, options), plan.type));
   if (plan.has_data) {
     state.data.insert_or_assign(
         node.number(),
@@ -197,18 +220,20 @@ struct bank {
   bank_state& state;
 };
 
-inline void with_bank(const bank_plan& plan, const std::function<void(const bank&)>& scenario) {
+inline simulation::report with_bank(const bank_plan& plan,
+                                    const std::function<void(const bank&)>& scenario) {
   simulation::options options = data_nodes();
   options.seed = plan.seed;
   options.node.name = plan.system;
   options.node.awaits_import = plan.awaits_import;
   options.node.data_dir = plan.seed % 2 == 0 ? "data" : "";
-  (void)simulation::run<bank_state>(options, std::bind_front(start_bank, plan),
-                                    [&](simulation::cluster& c, bank_state& state) {
-                                      const bank running{c, state};
-                                      running.settle();
-                                      scenario(running);
-                                    });
+  return simulation::run<bank_state>(options, std::bind_front(start_bank, plan),
+                                     [&](simulation::cluster& c, bank_state& state) {
+                                       expect_both_forms(c, plan.is_hosted);
+                                       const bank running{c, state};
+                                       running.settle();
+                                       scenario(running);
+                                     });
 }
 
 }  // namespace support::archived
