@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "support/copies_scenarios.hpp"
+#include "support/entity_forms.hpp"
 #include "support/messages_scenarios.hpp"
 
 namespace support::messages {
@@ -178,11 +179,16 @@ simulation::report run_episodes(std::uint64_t seed, const std::vector<action>& a
                                 const std::function<void(faulty_bank&)>& episode) {
   using state = std::optional<faulty_bank>;
   copies::drawn_settings drawn(seed);
-  const settings program = draw_program(drawn, static_cast<storage>(seed % 4));
+  settings program = draw_program(drawn, static_cast<storage>(seed % 4));
+  if (is_hosted_seed(seed) && program.kind != storage::pinned) {
+    program.is_hosted = true;
+    program.has_coroutines = program.remembers = false;
+  }
   return simulation::run<state>(
       drawn.options, [](simulation::node&, state&) {},
       [&](simulation::cluster& c, state& shared) {
         faulty_bank& all = shared.emplace(c, drawn, program, actions);
+        expect_both_forms(c, program.is_hosted);
         copies::settle(all.run);
         for (unsigned count = 0; count < 3; ++count) {
           all.begin_load();
@@ -246,7 +252,8 @@ std::string text_of(const settings& program) {
       << program.snapshots.events << ", batches " << program.commands_per_write << ", mailbox "
       << program.mailbox_capacity << (program.is_rough ? ", rough" : "")
       << (program.remembers ? ", remembered" : "") << (program.has_singleton ? ", singleton" : "")
-      << (program.has_coroutines ? ", coroutines" : "") << "; ";
+      << (program.has_coroutines ? ", coroutines" : "") << (program.is_hosted ? ", hosted" : "")
+      << "; ";
   return out.str();
 }
 

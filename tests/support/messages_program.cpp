@@ -2,10 +2,12 @@
 
 #include <cstddef>
 #include <stdexcept>
+#include <type_traits>
 #include <utility>
 
 #include "runtime/services/system_services.hpp"
 #include "simulation/run_state.hpp"
+#include "support/entity_forms.hpp"
 
 namespace support::messages {
 
@@ -89,6 +91,7 @@ class fencing_journal final : public minimal_journal {
 };
 
 // A former owner may see an outdated state. So a broken promise is an event, which must commit.
+template <class Context>
 struct account_rules {
   std::string name;
   simulation::node* node;
@@ -104,14 +107,15 @@ struct account_rules {
     return stops ? casty::outcome::stopped : casty::outcome::same;
   }
 
-  void send(context& ctx, const std::string& to, const Step& step) const {
+  void send(Context& ctx, const std::string& to, const Step& step) const {
     const std::string type = type_in(to);
     const auto other = type == vaults.name() ? vaults : treasury;
     const auto receiver = (type == accounts.name() ? accounts : other)[id_in(to)];
-    is_slow() ? ctx.outbox().tell<SlowStep>(receiver, step) : ctx.outbox().tell(receiver, step);
+    is_slow() ? ctx.outbox().template tell<SlowStep>(receiver, step)
+              : ctx.outbox().tell(receiver, step);
   }
 
-  [[nodiscard]] Step set(context& ctx, Step step) const {
+  [[nodiscard]] Step set(Context& ctx, Step step) const {
     const duration delay = duration::milliseconds(step.amount);
     const duration time = casty::detail::services_of(node->system())->shared_wall_time() + delay;
     step.due = (time.count() + 999'999) / 1'000'000;
@@ -128,7 +132,7 @@ struct account_rules {
   }
 
   // The event has the next time, or 0.
-  [[nodiscard]] Step fire(context& ctx, const account_state& state, Step step) const {
+  [[nodiscard]] Step fire(Context& ctx, const account_state& state, Step step) const {
     const auto found = state.reminders.find(step.name);
     if (found == state.reminders.end() || found->second.set.number != step.number) {
       return {action::broken, "M2: a reminder that has ended does not fire"};
@@ -147,7 +151,7 @@ struct account_rules {
     return step;
   }
 
-  [[nodiscard]] std::vector<Step> take(context& ctx, const account_state& state, Step step) const {
+  [[nodiscard]] std::vector<Step> take(Context& ctx, const account_state& state, Step step) const {
     using enum action;
     const auto next_in = [&](const auto& pairs) {
       return pairs.contains(step.name) ? pairs.at(step.name).count + 1 : 1;
@@ -184,17 +188,30 @@ struct account_rules {
         });
         break;
       case unload:
-        casty::passivate(ctx);
+        passivate_running_entity<Account>();
         break;
       default:
-        seen->script(ctx);
+        if constexpr (std::is_same_v<Context, context>) {
+          seen->script(ctx);
+        }
         return {step};
     }
     return {};
   }
 
+  [[nodiscard]] std::vector<Step> take_all(Context& ctx, account_state state,
+                                           const std::vector<Step>& steps) const {
+    std::vector<Step> events;
+    for (const Step& step : steps) {
+      for (const Step& each : take(ctx, state, step)) {
+        state = applied(std::move(state), events.emplace_back(each));
+      }
+    }
+    return events;
+  }
+
   // A reminder with the name of an account pays it. A deposit of a multiple of 10 returns a tenth.
-  [[nodiscard]] std::vector<Step> take_stored(context& ctx, const account_state& state,
+  [[nodiscard]] std::vector<Step> take_stored(Context& ctx, const account_state& state,
                                               const Step& step) const {
     std::vector<Step> events = take(ctx, state, step);
     if ((step.kind == action::fire && type_in(step.name) == accounts.name()) ||
@@ -209,7 +226,7 @@ casty::behavior<Account> make_account(const std::string& name, const casty::jour
                                       simulation::node& node, history& seen) {
   using effect = casty::effect<Step>;
   seen.homes[name] = std::make_shared<unsigned>(node.number());
-  const account_rules rules{name, &node, &seen, seen.homes[name]};
+  const account_rules<context> rules{name, &node, &seen, seen.homes[name]};
   return behaviors::event_sourced(casty::event_sourcing{
       .entity_id = name,
       .journal = journal,
@@ -228,14 +245,8 @@ casty::behavior<Account> make_account(const std::string& name, const casty::jour
             co_return effect(std::move(events), rules.next());
           },
           [rules](context& ctx, const account_state& state, const Work& work) -> effect {
-            account_state later = state;
-            std::vector<Step> events;
-            for (const Step& step : work.steps) {
-              for (const Step& each : rules.take(ctx, later, step)) {
-                later = applied(std::move(later), events.emplace_back(each));
-              }
-            }
-            work.reply_to.tell(later.events);
+            std::vector<Step> events = rules.take_all(ctx, state, work.steps);
+            work.reply_to.tell(state.events + events.size());
             return events;
           },
           [](const Gift& gift) -> effect {
@@ -245,6 +256,57 @@ casty::behavior<Account> make_account(const std::string& name, const casty::jour
       .snapshots = seen.program.snapshots,
       .commands_per_write = seen.program.commands_per_write,
       .after_recovery = [&seen](auto& /*ctx*/, const auto& /*state*/) { ++seen.recoveries; }});
+}
+
+casty::entity_behavior<Account> hosted_account(simulation::node& node, history& seen) {
+  using hosted_context = casty::entity_context<Account, Step>;
+  // An account needs an entry in `homes` before its first write, so that its journal is checked.
+  const auto rules_of = [&node, &seen](const hosted_context& ctx) {
+    const std::string name = "accounts/" + ctx.id();
+    seen.homes[name] = std::make_shared<unsigned>(node.number());
+    return account_rules<hosted_context>{name, &node, &seen, seen.homes[name]};
+  };
+  const auto persist = [](hosted_context& ctx, const std::vector<Step>& events) {
+    for (const Step& each : events) {
+      ctx.persist(each);
+    }
+    return events.size();
+  };
+  const auto take_step = [=](hosted_context& ctx, const account_state& state, const Step& step) {
+    const auto rules = rules_of(ctx);
+    persist(ctx, rules.take_stored(ctx, state, step));
+    if (rules.next() == casty::outcome::stopped) {
+      passivate_running_entity<Account>();
+    }
+  };
+  return behaviors::entity(
+      account_state{}, casty::on_event<Step>([](account_state state, const Step& event) {
+        return applied(std::move(state), event);
+      }),
+      casty::on_command<Account>(
+          take_step,
+          [=](hosted_context& ctx, const account_state& state, const SlowStep& slow) {
+            take_step(ctx, state, slow.step);
+          },
+          [=](hosted_context& ctx, const account_state& state, const Work& work) {
+            return state.events + persist(ctx, rules_of(ctx).take_all(ctx, state, work.steps));
+          },
+          [=](hosted_context& ctx, const Gift& gift) {
+            (void)rules_of(ctx);
+            ctx.persist(Step{action::script, {}, gift.cents + gift.bonus});
+            return true;
+          }));
+}
+
+casty::sharded_ref<Account> host_accounts(simulation::node& node, history& seen,
+                                          const casty::sharding_options& older) {
+  casty::entity_options options = hosted_like(older);
+  options.name_prefix = "accounts/";
+  options.snapshots = seen.program.snapshots;
+  if (seen.program.commands_per_write == 1) {
+    options.commands_per_write = 1;
+  }
+  return node.system().host(accounts, hosted_account(node, seen), options);
 }
 
 casty::journal open_journal(simulation::node& node, history& seen) {
@@ -312,8 +374,10 @@ void start_program(simulation::node& node, history& seen) {
   const auto make = [own, &node, &seen](const std::string& id) {
     return make_account("accounts/" + id, own, node, seen);
   };
-  seen.refs.insert_or_assign(node.number(),
-                             node.system().spawn(behaviors::sharded(make, options), accounts));
+  seen.refs.insert_or_assign(
+      node.number(), seen.program.is_hosted
+                         ? host_accounts(node, seen, options)
+                         : node.system().spawn(behaviors::sharded(make, options), accounts));
   if (seen.program.has_singleton) {
     const auto single = behaviors::singleton(
         [own, &node, &seen] { return make_account(singleton_name, own, node, seen); }, journal,

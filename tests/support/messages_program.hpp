@@ -111,6 +111,7 @@ struct settings {
   bool has_coroutines = false;
   bool has_other_journal = false;  // than `sharding_options::journal`
   bool clocks_jump = false;        // so the times of intervals are not checked
+  bool is_hosted = false;          // not with pinned shards, coroutines, scripts or `remembers`
 };
 
 /// The controls and observations of one run.
