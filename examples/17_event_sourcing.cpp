@@ -1,4 +1,5 @@
 // An event-sourced account: its replies are sent when its events are durable.
+// It has the older form, which needs no cluster. Begin a new service with example 27 instead.
 #include <cstdlib>
 #include <filesystem>
 #include <memory>

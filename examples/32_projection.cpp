@@ -7,9 +7,47 @@
 #include <string>
 #include <utility>
 
-#include "event_sourced_account.hpp"
+#include "casty/cluster.hpp"
+#include "casty/persistence.hpp"
 
 using namespace std::chrono_literals;
+namespace behaviors = casty::behaviors;
+
+struct Deposit {
+  std::int64_t cents;
+};
+struct Withdraw {
+  std::int64_t cents;
+  casty::reply_to<bool> reply_to;
+};
+struct Account : casty::protocol<Deposit, Withdraw> {};
+
+struct Deposited {
+  std::int64_t cents;
+};
+struct Withdrawn {
+  std::int64_t cents;
+};
+struct AccountEvent : casty::protocol<Deposited, Withdrawn> {};
+
+constexpr casty::entity_type<Account> accounts("accounts");
+
+casty::entity_behavior<Account> account() {
+  using context = casty::entity_context<Account, AccountEvent>;
+  const auto deposit = [](context& ctx, Deposit m) { ctx.persist(Deposited{m.cents}); };
+  const auto withdraw = [](context& ctx, std::int64_t balance, const Withdraw& m) {
+    if (m.cents > balance) {
+      return false;
+    }
+    ctx.persist(Withdrawn{m.cents});
+    return true;
+  };
+  return behaviors::entity(
+      std::int64_t{0},
+      casty::on_event<AccountEvent>([](std::int64_t& balance, Deposited e) { balance += e.cents; },
+                                    [](std::int64_t& balance, Withdrawn e) { balance -= e.cents; }),
+      casty::on_command<Account>(deposit, withdraw));
+}
 
 // Stands for a table in a database. Its first five commits fail.
 class Table {
@@ -58,17 +96,18 @@ void keep_balances(casty::actor_system& system, const casty::journal& journal, T
 // end of part
 
 int main() {
-  const casty::journal journal = casty::in_memory_journal();
   Table table;
-  casty::actor_system system({.name = "bank", .log = casty::log_level::off});
-  const auto account = system.spawn(bank_account("alice", journal));
-  account.tell(Deposit{1000});
-  (void)system.ask<Withdraw>(account, 300).get();
+  casty::clustered_actor_system node(
+      {.name = "bank", .log = casty::log_level::off, .storage = "memory"});
+  const auto hosted = node.host(accounts, account(), {.num_shards = 1});
+  hosted["alice"].tell(Deposit{1000});
+  (void)node.ask<Withdraw>(hosted["alice"], 300).get();
 
-  keep_balances(system, journal, table);
+  // Each shard has its own events and offset. `hosted.project` would run a projection for each.
+  keep_balances(node, hosted.events_of(0), table);
 
   for (const auto& [name, cents] : table.wait_for_commit()) {
     std::printf("%s: %s\n", name.c_str(), std::to_string(cents).c_str());
   }
 }
-// alice: 700
+// accounts/alice: 700

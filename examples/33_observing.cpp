@@ -1,4 +1,4 @@
-// A program without a cluster gets an observer, and reads its own metrics. With the argument
+// A service adds a health check to its observer, and reads its own metrics. With the argument
 // `serve`, it keeps running: open http://127.0.0.1:9464, or try `casty top`.
 #include <cstdio>
 #include <exception>
@@ -6,28 +6,28 @@
 
 #include "casty/observe.hpp"
 
-#include "event_sourced_account.hpp"
+#include "replicated_account.hpp"
 
 // part: an observer
 void run_bank(bool serves) {
-  const casty::journal journal = casty::in_memory_journal();
-  casty::actor_system system("bank");
+  casty::clustered_actor_system system(
+      {.name = "bank", .log = casty::log_level::error, .storage = "memory"});
   casty::observer observer(system, {.port = serves ? 9464 : 0});  // 0: any free port
-  observer.add(journal, "accounts");
-  observer.add_condition("journal", [&] { return observer.responds(journal); });
-  const auto account = system.spawn(bank_account("acc-001", journal), "account");
+  const casty::journal journal = system.storage();
+  observer.add_condition("storage", [&observer, journal] { return observer.responds(journal); });
+  const auto account = host_accounts(system)["alice"];
+  system.started();
   observer.set_ready();
 
-  account.tell(Deposit{1000});
-  account.tell(Deposit{500});
-  system.drain();
+  (void)system.ask<Deposit>(account, 1000).get();
+  (void)system.ask<Deposit>(account, 500).get();
   const casty::metrics_snapshot metrics = casty::metrics_of(system);
   std::printf("deposits: %g\n",
               metrics.value_of("casty_messages_handled_total", {{"message", "Deposit"}}));
-  std::printf("stored events: %g\n", metrics.value_of("casty_journal_events_total"));
+  std::printf("accounts: %g\n", metrics.value_of("casty_entities"));
 
   if (serves) {
-    system.tick("savings", account, Deposit{1}, casty::duration::milliseconds(10));
+    system.tick("savings", account, Deposit{1, casty::ignored}, casty::duration::milliseconds(10));
     system.run_until_signal();
   }
 }
@@ -42,4 +42,4 @@ int main(int argument_count, char** arguments) {
   }
 }
 // deposits: 2
-// stored events: 2
+// accounts: 1

@@ -6,48 +6,38 @@
 #include <string>
 
 #include "casty/cluster.hpp"
-#include "casty/persistence/postgres_journal.hpp"
 
-#include "event_sourced_account.hpp"
+#include "replicated_account.hpp"
 
 // part: a node
 class Node {
  public:
-  explicit Node(const std::string& conninfo)
-      : system_(
-            {.name = "bank",
-             .required_quorum = 1,
-             .log = casty::log_level::error,
-             .agreed_log = {.engine = casty::agreed_log_engine::postgres, .conninfo = conninfo}}),
-        accounts_(spawn_accounts(casty::postgres_journal(conninfo))) {}
+  explicit Node(const std::string& database)
+      : system_({.name = "bank",
+                 .required_quorum = 1,
+                 .log = casty::log_level::error,
+                 .agreed_log = {.engine = casty::agreed_log_engine::postgres, .conninfo = database},
+                 .storage = database}) {
+    host_accounts(system_);
+  }
   // end of part
 
   // Deposits into 20 accounts, and returns the sum of their balances.
   long long deposit() {
     long long sum = 0;
     for (int id = 0; id < 20; ++id) {
-      const auto account = accounts_[std::to_string(id)];
-      account.tell(Deposit{100});
-      sum += system_.ask<GetBalance>(account).within(casty::duration::seconds(30)).get().balance;
+      sum += system_.ask<Deposit>(accounts[std::to_string(id)], 100).get();
     }
     return sum;
   }
 
  private:
-  casty::sharded_ref<Account> spawn_accounts(const casty::journal& journal) {
-    const auto entity = [journal](const std::string& id) {
-      return bank_account("bank/" + id, journal);
-    };
-    return system_.spawn(behaviors::sharded(entity, {.journal = journal}), "accounts");
-  }
-
   casty::clustered_actor_system system_;
-  casty::sharded_ref<Account> accounts_;
 };
 
 int main(int count, char** words) {
   if (count != 2) {
-    (void)std::fputs("usage: 35_scaling CONNINFO\n", stderr);
+    (void)std::fputs("usage: 35_scaling postgresql://HOST/DATABASE\n", stderr);
     return 2;
   }
   try {

@@ -1,4 +1,4 @@
-// The event-sourced account of examples 17, 18 and 35.
+// The event-sourced account of examples 17, 18 and 34, in the older form.
 #pragma once
 
 #include <cstdint>

@@ -19,7 +19,6 @@ example_programs = [
   '16_blocking.cpp',
   '17_event_sourcing.cpp',
   '21_http.cpp',
-  '32_projection.cpp',
   '34_traces.cpp',
   '38_value_types.cpp',
   '39_protocols.cpp',
@@ -41,14 +40,15 @@ if get_option('tests').allowed()
   )
 endif
 
-example_dependencies = {'33_observing.cpp': casty_observe_dep}
+example_dependencies = {}
 foreach program : example_programs
   example_dependencies += {program: casty_core_dep}
 endforeach
 if libcrypto.found() and libssl.found()
   foreach program : ['20_simulation.cpp', '22_cluster.cpp', '23_cluster_services.cpp',
                      '24_sharding.cpp', '25_task_queue.cpp', '27_replication.cpp',
-                     '28_replicated_files.cpp', '37_sources.cpp']
+                     '28_replicated_files.cpp', '32_projection.cpp', '33_observing.cpp',
+                     '37_sources.cpp']
     example_dependencies += {program: casty_cluster_dep}
   endforeach
   example_dependencies += {

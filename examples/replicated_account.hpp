@@ -1,4 +1,4 @@
-// The durable account of examples 27 and 28. It has no code for replication.
+// The durable account of examples 26, 27, 28, 33 and 35. It has no code for its storage.
 #pragma once
 
 #include <cstdint>

@@ -3,7 +3,7 @@
 
 usage: postgres_server.py FOLDER_OF_ITS_PROGRAMS COMMAND...
 
-The last argument of the command is the connection string.
+The last argument of the command is the connection string, as a URI.
 """
 
 import os
@@ -70,7 +70,8 @@ def main():
     programs, *command = sys.argv[1:]
     server = PostgresServer(programs)
     try:
-        sys.exit(subprocess.run([*command, server.conninfo]).returncode)
+        uri = f"postgresql:///postgres?user=casty&host={server.folder.name}"
+        sys.exit(subprocess.run([*command, uri]).returncode)
     finally:
         server.stop()
 
