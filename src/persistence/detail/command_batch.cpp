@@ -351,13 +351,23 @@ task<behavior_base> command_batch::conclude_alone(decision made) {
   co_return co_await committing;
 }
 
+// A worker reads the clock between its rounds, and a long handler ends a round. So the worker's
+// time is about the start of this handler, and a quick command does not pay for the clock.
+inline bool command_batch::is_time_over() noexcept {
+  const std::int64_t now = worker::current()->now;
+  if (commands_ == 1) {
+    ends_->opened_at_ns = now;
+  }
+  return now - ends_->opened_at_ns >= open_time_max.count();
+}
+
 task<behavior_base> command_batch::join_and_write(decision& made) {
   join(made);
   remaining_steps steps{.erases = made.draft != nullptr && made.draft->erases(),
                         .is_traced = commands_max_ == 1 || made.ends_batch};
   steps.writes = is_open() && (commands_ >= commands_max_ || bytes_ >= full_bytes ||
                                made.ends_batch || steps.erases || is_last_behavior(made.next) ||
-                               state_->is_snapshot_due(records_.size()));
+                               state_->is_snapshot_due(records_.size()) || is_time_over());
   if (steps.writes && !state_->needs_preparation()) {
     steps.writes = false;
     steps.append = begin_write(0);

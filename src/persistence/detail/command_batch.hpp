@@ -40,6 +40,10 @@ class command_batch {
   /// of several commands has less than twice this size, which a replicated journal accepts.
   static constexpr std::size_t full_bytes = std::size_t{1024} * 1024;
 
+  /// A batch is also written when it has been open for this long, because it holds replies. That is
+  /// short beside the default of `wait_max`, and long beside a write.
+  static constexpr duration open_time_max = duration::milliseconds(250);
+
   /// A reminder or a delivery. The caller has chosen it by the current state, so no recovery may
   /// come between.
   struct stored_command {
@@ -96,6 +100,7 @@ class command_batch {
     reminder
         behind_mailbox;  // may stay queued when a batch closes early; it then ends the next one
     reminder before_coroutine;
+    std::int64_t opened_at_ns = 0;
   };
 
   [[nodiscard]] cell* actor() const noexcept { return state_->log().actor(); }
@@ -110,6 +115,7 @@ class command_batch {
   [[nodiscard]] task<behavior_base> conclude_alone(decision made);
   [[nodiscard]] task<behavior_base> join_and_write(decision& made);
   void join(decision& made);
+  [[nodiscard]] bool is_time_over() noexcept;
   [[nodiscard]] task<behavior_base> finish(remaining_steps steps, behavior_base next);
 
   // The steps of `write`.
