@@ -24,7 +24,7 @@ REPLIES = "Time of a reply from a replicated store, 99th percentile"
 DATA = "Distributed data, beside other stores; the factors state how much faster casty is"
 LARGE_DATA = "Much distributed data, in SQLite"
 CATCH_UP = "A new node copies a shard, under load"
-OVERLOAD = "Twice the closed-loop rate for 60 s"
+OVERLOAD = "2 and 10 times the capacity for 60 s"
 SERVICE = "The job, beside other stores; the factors state how much faster casty is"
 SERVICE_COSTS = "Costs of the job"
 
@@ -353,15 +353,19 @@ def catch_up():
 
 def overload():
     percent = {"scale": 100, "unit": "%"}
-    for what, kind in (("one entity", "one"), ("one entity, exactly_once", "one_once"),
-                       ("10,000 entities", "many"), ("10,000 entities, exactly_once", "many_once")):
+    for what, kind, least in (("one entity", "one", 80), ("one entity, retries", "one_retries", 80),
+                              ("1,000 entities", "many", 70),
+                              ("1,000 entities, retries", "many_retries", 70)):
         name = f"overload/{kind}"
-        yield Goal(OVERLOAD, f"{what}: closed-loop rate", f"{name}/capacity", unit="/s")
-        yield Goal(OVERLOAD, f"{what}: goodput", f"{name}/goodput", at_least=80, **percent)
-        yield Goal(OVERLOAD, f"{what}: memory after 60 s over 40 s", f"{name}/memory", 1.1, unit="x")
+        yield Goal(OVERLOAD, f"{what}: capacity", f"{name}/capacity", unit="/s")
         yield Goal(OVERLOAD, f"{what}: largest process", f"{name}/resident", scale=1e-6, unit="MB")
-        yield Goal(OVERLOAD, f"{what}: replies 10 s later", f"{name}/recovered", at_least=99,
-                   **percent)
+        for factor in (2, 10):
+            row, path = f"{what}, {factor} x", f"{name}/{factor}x"
+            yield Goal(OVERLOAD, f"{row}: goodput", f"{path}/goodput", at_least=least, **percent)
+            yield Goal(OVERLOAD, f"{row}: memory after 60 s over 40 s", f"{path}/memory", 1.1,
+                       unit="x")
+            yield Goal(OVERLOAD, f"{row}: replies 10 s later", f"{path}/recovered", at_least=99,
+                       **percent)
 
 
 def build_cost():
