@@ -172,6 +172,7 @@ class node final : public detail::remote_node,
   [[nodiscard]] bool is_congested(const detail::actor_handle& actor,
                                   std::function<void()> retry) override;
   void system_terminated() override;
+  [[nodiscard]] bool is_behind(const detail::actor_handle& actor) override;
 
   // remoting
   void lookup(std::string_view path, std::string_view address,

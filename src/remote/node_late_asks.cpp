@@ -96,7 +96,15 @@ void node::note_slow_refusal(const pending_ask& ask, errc error) {
   if (error == errc::overloaded && system()->now() - ask.asked_at > refusal_age_max &&
       owed() >= flood_asks) {
     behind_until_ns = (system()->now() + refusing_time).count();
+    channel_to(ask.node)->set_behind_until(duration::nanoseconds(behind_until_ns));
   }
+}
+
+bool node::is_behind(const detail::actor_handle& actor) {
+  const std::lock_guard lock(mutex_);
+  const auto remote = origins_.find({actor.actor, actor.generation});
+  return remote != origins_.end() &&
+         channel_to(remote->second->first.node)->is_behind(system()->now());
 }
 
 void node::on_late(wire::byte_reader& reader) {

@@ -117,6 +117,12 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   /// Sends the messages that wait for the next one, also the `opcode::peer_lost`.
   void send_notices();
 
+  /// Until this time, the peer's replies are behind: see `node::note_slow_refusal`.
+  void set_behind_until(duration end) noexcept { behind_until_ns_ = end.count(); }
+  [[nodiscard]] bool is_behind(duration now) const noexcept {
+    return now.count() < behind_until_ns_;
+  }
+
  private:
   struct waiter_lists {
     std::vector<reply_to<bool>> writable;
@@ -157,6 +163,8 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   // Used only on the network's thread.
   wire::byte_buffer outgoing_;
   std::size_t outgoing_bytes_ = 0;  // the part of `outgoing_` that was sent
+
+  std::atomic<std::int64_t> behind_until_ns_ = INT64_MIN;  // any thread
 };
 
 }  // namespace casty::remote

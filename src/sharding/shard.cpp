@@ -84,17 +84,15 @@ void shard::fail_waiting_asks() {
 }
 
 const actor_handle* shard::peer_for(shard_header& header) {
+  const actor_handle* const peer = peers_.find(owner_);
   if (header.epoch != 0 || owner_ == 0 || is_owner() || flushing_ != 0 || !held_.empty() ||
-      should_fail(header) || host_.limits().is_link_behind(header)) {
+      should_fail(header) || peer == nullptr || host_.limits().is_link_behind(header, peer)) {
     return nullptr;
   }
-  const actor_handle* const peer = peers_.find(owner_);
-  if (peer != nullptr) {
-    header.epoch = epoch_;
-    header.origin = self_;
-    has_sent_ = true;
-    sent_tells_ += is_tell(header) ? 1U : 0U;
-  }
+  header.epoch = epoch_;
+  header.origin = self_;
+  has_sent_ = true;
+  sent_tells_ += is_tell(header) ? 1U : 0U;
   return peer;
 }
 
@@ -136,9 +134,9 @@ void shard::receive_local(parcel_ptr parcel) {
   parcel->header.origin = self_;
   if (is_owner()) {
     route(std::move(parcel), false);
-  } else if (parcel->ask() != nullptr && host_.limits().is_link_behind(parcel->header)) {
-    host_.limits().refuse(*parcel, "the sending node cannot keep up with its replies",
-                          "is not asked, because this node cannot keep up with the replies");
+  } else if (parcel->ask() != nullptr &&
+             host_.limits().is_link_behind(parcel->header, peers_.find(owner_))) {
+    host_.limits().refuse(*parcel, overload_cause::link);
   } else {
     has_sent_ = true;
     sent_tells_ += is_tell(parcel->header) ? 1U : 0U;

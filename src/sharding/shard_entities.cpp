@@ -1,7 +1,6 @@
 #include "sharding/shard_entities.hpp"
 
 #include <algorithm>
-#include <functional>
 #include <iterator>
 #include <utility>
 
@@ -9,13 +8,13 @@
 #include "runtime/messaging/ask_queue.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
+#include "runtime/services/system_services.hpp"
+#include "runtime/state/worker.hpp"
 #include "sharding/type_limits.hpp"
 
 namespace casty::sharding {
 
 namespace {
-
-constexpr duration passivation_retry_delay = duration::milliseconds(20);
 
 bool are_quiet(const auto& parcels) {
   return std::ranges::all_of(parcels, &shard_parcel::is_quiet);
@@ -70,53 +69,65 @@ shard_entities::entity& shard_entities::start(const std::string& id) {
   return started.second;
 }
 
-// Null if the entity has no place. Then the parcel waits, or has failed.
+// Null if the entity has no place. Then the parcel waits.
 shard_entities::entity* shard_entities::start_for(parcel_ptr& parcel) {
-  detail::place_pool::place place = std::move(granted_);
-  if (!place.is_requested() && host_.limits().running) {
-    place = starts_.enter(parcel);
-    if (!place.is_requested()) {
-      make_places();
-      return nullptr;
-    }
+  std::optional<detail::place_pool::place> place = residency_.enter(parcel);
+  if (!place) {
+    return nullptr;
   }
   entity& started = start(parcel->entity());
-  started.place = std::move(place);
+  started.place = std::move(*place);
   return &started;
 }
 
-// A command needs two turns of its entity: one for its handler, and one after its write. A start
-// needs more, and may wait for a place, so one start at a time is timed. It counts only while the
-// worker is behind: otherwise it waits for its storage, and requests outlast a failover.
-bool shard_entities::is_flooded(const entity* running) {
-  const duration wait_max = host_.limits().chosen().wait_max;
+owner_delays shard_entities::delays_for(const entity* running) const {
+  const duration now = host_.limits().now();
   const auto* const home = home_of((running == nullptr ? host_.self() : running->actor).actor);
-  const std::int64_t lap_ns = wait_max == duration() ? 0 : home->lap_ns.load();
-  const auto start = lap_ns == 0 ? nullptr : timed_start_.lock();
-  return lap_ns > wait_max.count() / (running == nullptr ? 8 : 2) ||
-         (start != nullptr && !start->has_any_left() && start->stands(host_.limits().now()));
+  const duration lap = duration::nanoseconds(home->lap_ns);
+  // The worker that runs this code is not blocked. The cell of an entity that has just ended may
+  // belong to another system already.
+  const detail::worker& own = *detail::worker::current();
+  const bool may_be_blocked = home != own.inbox && system_of(*home) == &own.system;
+  const bool has_asks = running != nullptr && running->asks != nullptr;
+  return {.block =
+              duration::nanoseconds(may_be_blocked ? home->owner->stats.round_age(now.count()) : 0),
+          .mailbox = has_asks ? running->asks->expected_wait(now) : duration(),
+          .lap = lap,
+          .expected_lap = host_.limits().workers()->expected_lap(now),
+          .timed_start = lap == duration() ? duration() : residency_.age_of_timed_start(now),
+          .place = residency_.wait_for_place(),
+          .needs_start = running == nullptr};
 }
 
-bool shard_entities::is_refused(entity& receiver, const shard_parcel& parcel) {
+// An urgent ask overtakes the mailbox, but not the start of its entity.
+bool shard_entities::is_refused(const entity* running, const shard_parcel& parcel) {
   type_limits& limits = host_.limits();
-  if (limits.chosen().wait_max == duration()) {
+  if (limits.chosen().wait_max == duration() || (running != nullptr && parcel.is_urgent)) {
     return false;
+  }
+  const auto cause = refusal_at_owner(delays_for(running), limits.chosen().wait_max);
+  if (cause == overload_cause::entity && parcel.header.request != 0) {
+    limits.refuse(parcel, *cause, running->asks->refusal_of_attempt(limits.now()));
+  } else if (cause) {
+    limits.refuse(parcel, *cause);
+  }
+  return cause.has_value();
+}
+
+void shard_entities::deliver_ask(entity& receiver, shard_parcel& parcel) {
+  const type_limits& limits = host_.limits();
+  if (limits.chosen().wait_max == duration() || parcel.is_urgent) {
+    parcel.deliver_ask(receiver.actor, nullptr);  // an `ask_queue` relies on the order of its asks
+    return;
   }
   const duration now = limits.now();
   if (receiver.asks == nullptr) {
-    receiver.asks = std::make_shared<detail::ask_queue>(limits.chosen().wait_max, now);
-    if (const auto start = timed_start_.lock(); start == nullptr || start->has_any_left()) {
-      timed_start_ = receiver.asks;
-    }
+    receiver.asks =
+        std::make_shared<detail::ask_queue>(limits.chosen().wait_max, now, limits.workers());
+    residency_.time_start(receiver.asks);
   }
-  if (receiver.asks->stands(now)) {
-    limits.refuse(
-        parcel, "asks have waited for longer than wait_max",
-        "refuses asks, because it is too far behind",
-        parcel.header.request == 0 ? errc::overloaded : receiver.asks->refusal_of_attempt(now));
-    return true;
-  }
-  return false;
+  receiver.asks->add(now);
+  parcel.deliver_ask(receiver.actor, receiver.asks);
 }
 
 // Without a lease, another member may run the entities already. Another thread may renew the lease
@@ -140,15 +151,12 @@ void shard_entities::deliver(parcel_ptr parcel) {
     return;
   }
   const bool is_new = found == entities_.end();
-  if (parcel->ask() != nullptr && (is_new || !parcel->is_urgent) &&
-      is_flooded(is_new ? nullptr : &found->second)) {
-    host_.limits().refuse(*parcel, "too many entities wait for a worker",
-                          "refuses asks, because its worker is overloaded");
+  const bool is_ask = parcel->ask() != nullptr;
+  if (is_ask && is_refused(is_new ? nullptr : &found->second, *parcel)) {
     return;
   }
   entity* const running = is_new ? start_for(parcel) : &found->second;
-  const bool is_ask = running != nullptr && parcel->ask() != nullptr;
-  if (running == nullptr || (is_ask && !parcel->is_urgent && is_refused(*running, *parcel))) {
+  if (running == nullptr) {
     return;
   }
   entity& receiver = *running;
@@ -160,13 +168,8 @@ void shard_entities::deliver(parcel_ptr parcel) {
   if (receiver.state == entity_state::postponed && !parcel->is_quiet) {
     resume(receiver);
   }
-  if (receiver.is_running() && is_ask && parcel->is_urgent) {
-    parcel->deliver_ask(receiver.actor, nullptr);  // an `ask_queue` relies on the order of its asks
-  } else if (receiver.is_running() && is_ask) {
-    if (receiver.asks != nullptr) {
-      receiver.asks->add(host_.limits().now());
-    }
-    parcel->deliver_ask(receiver.actor, receiver.asks);
+  if (receiver.is_running() && is_ask) {
+    deliver_ask(receiver, *parcel);
   } else if (receiver.is_running() || receiver.state == entity_state::postponed) {
     parcel->deliver(receiver.actor);
   } else if (host_.limits().may_wait(*parcel, receiver.waiting.size())) {
@@ -218,7 +221,7 @@ parcel_queue shard_entities::take_left_over() {
     std::ranges::move(waiting, std::back_inserter(left_over_));
   }
   failed_.take_waiting(left_over_);
-  starts_.take_waiting(left_over_);
+  residency_.take_waiting(left_over_);
   return std::exchange(left_over_, {});
 }
 
@@ -272,12 +275,7 @@ bool shard_entities::is_interrupted(const std::string& id) const noexcept {
 
 void shard_entities::continue_stopping() {
   backlogs_.mark_again();
-  awaits_retry_ = false;
-  // The entities that were chosen may be busy for long.
-  if (starts_.size() != 0 && std::exchange(last_run_at_retry_, last_run_) == last_run_) {
-    host_.request_eviction(eviction_from::next_shard);
-  }
-  make_places();
+  residency_.retry_evictions(last_run_);
   for (const std::string& id : std::exchange(postponed_, {})) {
     if (auto* const found = find(id);
         found != nullptr && found->second.state == entity_state::postponed) {
@@ -329,10 +327,8 @@ void shard_entities::abandon(forced_stop kind) {
 void shard_entities::reset() {
   abandon(forced_stop::at_once);
   backlogs_.begin_round(false);
-  starts_.take_waiting(left_over_);
-  host_.limits().woken -= std::ssize(std::exchange(woken_, {}));
-  evictable_.clear();
-  evicted_ = 0;
+  residency_.take_waiting(left_over_);
+  residency_.reset();
   last_found_ = nullptr;
   entities_.clear();
   by_actor_.clear();
@@ -498,8 +494,7 @@ void shard_entities::passivate_idle() {
 
 void shard_entities::forget_woken(entity& woken) {
   if (woken.woken_in != 0) {
-    woken_.erase(std::exchange(woken.woken_in, 0));
-    --host_.limits().woken;
+    residency_.remove_woken(std::exchange(woken.woken_in, 0));
   }
 }
 
@@ -514,14 +509,13 @@ void shard_entities::reminder_fires(const actor_handle& actor) {
   fired.used_in = ++clock_;
   if (is_only_woken) {
     fired.woken_in = clock_++;  // a later message gives `used_in` another value
-    woken_.emplace(fired.woken_in, found->first);
-    ++host_.limits().woken;
+    residency_.add_woken(fired.woken_in, found->first);
   }
 }
 
 void shard_entities::limit_woken() {
-  while (host_.limits().woken > type_limits::woken_max && !woken_.empty()) {
-    entity_table::value_type& oldest = *find(woken_.begin()->second);
+  while (const std::string* const id = residency_.excess_woken()) {
+    entity_table::value_type& oldest = *find(*id);
     const bool is_only_woken = oldest.second.used_in == oldest.second.woken_in;
     forget_woken(oldest.second);
     if (is_only_woken && oldest.second.is_running()) {
@@ -532,62 +526,37 @@ void shard_entities::limit_woken() {
 }
 
 void shard_entities::place_granted(const std::string& id) {
-  waiting_starts::start taken = starts_.take(id);
-  granted_ = std::move(taken.place);
-  for (parcel_ptr& each : taken.parcels) {
+  for (parcel_ptr& each : residency_.begin_grant(id)) {
     deliver(std::move(each));
   }
-  granted_ = {};
-  make_places();
+  residency_.end_grant();
 }
 
-// Each waiting start needs one entity that stops. A busy one stays, so this is repeated.
-void shard_entities::make_places() {
-  if (starts_.size() == 0) {
-    return;
+std::vector<resident_entities::last_use> shard_entities::last_uses() const {
+  std::vector<last_use> uses;
+  for (const auto& [id, each] : entities_) {
+    if (each.is_running()) {
+      uses.emplace_back(each.used_at(), id);
+    }
   }
-  while (evicted_ < starts_.size() && evict_one()) {
-  }
-  if (evicted_ == 0) {
-    host_.request_eviction(eviction_from::largest_shard);
-  }
-  if (!std::exchange(awaits_retry_, true)) {
-    host_.wake_after(shard_timer::retry, passivation_retry_delay);
-  }
+  return uses;
 }
 
-// One search finds an eighth of the entities, so an eviction takes constant time on average.
-bool shard_entities::evict_one() {
-  const auto age_of = [](const entity& each) { return each.used_in == unused ? 0 : each.used_in; };
-  for (bool has_searched = false; evicted_ < entities_.size();) {
-    if (evictable_.empty()) {
-      if (std::exchange(has_searched, true)) {
-        break;
-      }
-      for (const auto& [id, each] : entities_) {
-        if (each.is_running()) {
-          evictable_.emplace_back(age_of(each), id);
-        }
-      }
-      std::ranges::sort(evictable_, std::greater());
-      evictable_.erase(evictable_.begin(), evictable_.begin() + (std::ssize(evictable_) * 7 / 8));
-      continue;
-    }
-    const auto [used_in, id] = std::move(evictable_.back());
-    evictable_.pop_back();
-    if (auto* const found = find(id);
-        found != nullptr && found->second.is_running() && age_of(found->second) == used_in) {
-      found->second.is_evicted = true;
-      ++evicted_;
-      stop(*found);
-      return true;
-    }
+bool shard_entities::evict(const last_use& candidate) {
+  auto* const found = find(candidate.second);
+  if (found == nullptr || !found->second.is_running() ||
+      found->second.used_at() != candidate.first) {
+    return false;
   }
-  return false;
+  found->second.is_evicted = true;
+  stop(*found);
+  return true;
 }
 
 void shard_entities::end_eviction(entity& stayed) noexcept {
-  evicted_ -= std::exchange(stayed.is_evicted, false) ? 1U : 0U;
+  if (std::exchange(stayed.is_evicted, false)) {
+    residency_.end_eviction();
+  }
 }
 
 }  // namespace casty::sharding

@@ -6,7 +6,6 @@
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -14,11 +13,12 @@
 #include <utility>
 #include <vector>
 
+#include "sharding/admission.hpp"
 #include "sharding/entity_backlogs.hpp"
+#include "sharding/entity_residency.hpp"
 #include "sharding/failed_entities.hpp"
 #include "sharding/parcel_queue.hpp"
 #include "sharding/shard_host.hpp"
-#include "sharding/waiting_starts.hpp"
 
 namespace casty::sharding {
 
@@ -30,14 +30,17 @@ namespace casty::sharding {
 /// New messages wait from `stop` on. A busy entity runs again, and gets them. Otherwise they start
 /// the next incarnation. An abandoned entity is the exception: it loses its mailbox. So does one
 /// that has failed for good.
-class shard_entities {
+class shard_entities final : private resident_entities {
  public:
   explicit shard_entities(shard_host& host) noexcept
-      : host_(host), failed_(host), starts_(host), backlogs_(host) {}
+      : host_(host), failed_(host), residency_(host, *this), backlogs_(host) {}
+  shard_entities(const shard_entities&) = delete;
+  shard_entities& operator=(const shard_entities&) = delete;
 
   /// No entity runs, and no message waits for one.
   [[nodiscard]] bool empty() const noexcept {
-    return entities_.empty() && unlisted_.empty() && ended_.empty() && starts_.size() == 0;
+    return entities_.empty() && unlisted_.empty() && ended_.empty() &&
+           !residency_.has_waiting_starts();
   }
   /// The entity, if it runs and takes messages. Null: use `deliver`.
   [[nodiscard]] const actor_handle* find_running(const std::string& id) noexcept {
@@ -120,7 +123,7 @@ class shard_entities {
   // For `running_max`.
   void place_granted(const std::string& id);
   /// Passivates the entity that has been idle for longest. False if no entity can be asked.
-  bool evict_one();
+  bool evict_one() { return residency_.evict_one(); }
 
  private:
   static constexpr std::uint64_t unused = UINT64_MAX;  // as `used_in`: only by quiet messages
@@ -141,6 +144,7 @@ class shard_entities {
     [[nodiscard]] bool is_ending() const noexcept {
       return state == entity_state::abandoned || state == entity_state::failed;
     }
+    [[nodiscard]] std::uint64_t used_at() const noexcept { return used_in == unused ? 0 : used_in; }
     [[nodiscard]] bool may_become(entity_state next) const noexcept;
     void become(entity_state next) noexcept;
 
@@ -152,7 +156,7 @@ class shard_entities {
     unsigned failed_starts = 0;                    // if it has failed because it cannot start
     bool is_evicted = false;                       // it passivates to make a place for another one
     std::uint64_t used_in = 0;                     // `clock_` at its last message
-    std::uint64_t woken_in = 0;                    // its key in `woken_`
+    std::uint64_t woken_in = 0;                    // see `entity_residency::add_woken`
     std::vector<parcel_ptr> waiting = {};          // an empty `parcel_queue` would take 650 bytes
     std::shared_ptr<detail::ask_queue> asks = {};  // with `wait_max`
     detail::place_pool::place place = {};          // with `running_max`
@@ -162,11 +166,15 @@ class shard_entities {
   [[nodiscard]] entity_table::value_type* find(const std::string& id) noexcept;
   [[nodiscard]] entity_table::value_type* find(const actor_handle& actor) noexcept;
   void deliver_unlisted(parcel_ptr parcel);
-  [[nodiscard]] bool is_flooded(const entity* running);  // null: it has to start
-  [[nodiscard]] bool is_refused(entity& receiver, const shard_parcel& parcel);
+  // `running` is null if the entity has to start.
+  [[nodiscard]] owner_delays delays_for(const entity* running) const;
+  [[nodiscard]] bool is_refused(const entity* running, const shard_parcel& parcel);
+  void deliver_ask(entity& receiver, shard_parcel& parcel);
   [[nodiscard]] entity* start_for(parcel_ptr& parcel);
   entity& start(const std::string& id);
-  void make_places();
+  [[nodiscard]] std::size_t resident_count() const noexcept override { return entities_.size(); }
+  [[nodiscard]] std::vector<last_use> last_uses() const override;
+  [[nodiscard]] bool evict(const last_use& candidate) override;
   void end_eviction(entity& stayed) noexcept;
   void forget_woken(entity& woken);
   void stop(entity_table::value_type& stopped);
@@ -174,7 +182,7 @@ class shard_entities {
 
   shard_host& host_;
   failed_entities failed_;
-  waiting_starts starts_;
+  entity_residency residency_;
   entity_backlogs backlogs_;
   entity_table entities_;
   std::vector<std::string> postponed_;              // some may have another state by now
@@ -187,18 +195,10 @@ class shard_entities {
   parcel_queue undelivered_;
   bool is_closing_ = false;
   bool is_draining_ = false;
-  bool awaits_retry_ = false;  // of the evictions
   std::uint64_t last_run_ = 0;
   std::uint64_t last_run_before_closing_ = 0;
-  std::uint64_t last_run_at_retry_ = 0;
   std::uint64_t clock_ = 0;  // advances with starts and scans, so it orders the last uses
   std::uint64_t last_scan_ = 0;
-  std::map<std::uint64_t, std::string> woken_;  // entities that only reminders have used
-  detail::place_pool::place granted_;           // while the messages of its entity are delivered
-  // The longest idle entities, as of some time ago. The oldest one comes last.
-  std::vector<std::pair<std::uint64_t, std::string>> evictable_;
-  std::size_t evicted_ = 0;                       // they have not ended yet
-  std::weak_ptr<detail::ask_queue> timed_start_;  // see `is_flooded`
 };
 
 }  // namespace casty::sharding

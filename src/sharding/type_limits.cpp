@@ -151,28 +151,26 @@ bool type_limits::skips(const shard_parcel& parcel) noexcept {
          check(parcel.ask(), [&] { return parcel.entity(); });
 }
 
-void type_limits::refuse(const shard_parcel& parcel, std::string_view reason,
-                         std::string_view effect, errc failure) {
+void type_limits::refuse(const shard_parcel& parcel, overload_cause cause, errc failure) {
+  const refusal_text text = text_of_refusal(cause);
   ++meter_->refused_asks;
-  detail::fail_with_reason(parcel.ask(), failure, reason);
-  note_overload(effect, [&] { return parcel.entity(); });
+  ++meter_->refusals.at(static_cast<std::size_t>(cause));
+  detail::fail_with_reason(parcel.ask(), failure, text.reason);
+  note_overload(text.effect, [&] { return parcel.entity(); });
 }
 
-// Requests with `exactly_once` have their own limit.
-bool type_limits::is_link_behind(const shard_header& header) const noexcept {
-  const bool applies = chosen_.wait_max != duration() && is_plain_ask(header);
-  const detail::node_link* const link = applies ? system_->node.load() : nullptr;
-  return link != nullptr && link->behind_until_ns != 0 && now().count() < link->behind_until_ns;
+// Requests with `exactly_once` have their own limit. The lookup of the peer takes a lock, so it
+// happens only while some link is behind.
+bool type_limits::is_link_behind(const shard_header& header,
+                                 const detail::actor_handle* peer) const {
+  const bool applies = chosen_.wait_max != duration() && is_plain_ask(header) && peer != nullptr;
+  detail::node_link* const link = applies ? system_->node.load() : nullptr;
+  return link != nullptr && link->behind_until_ns != 0 && now().count() < link->behind_until_ns &&
+         link->is_behind(*peer);
 }
 
-void type_limits::note_slow_starts(const shard_parcel& parcel, bool is_refused) {
-  if (is_refused) {
-    ++meter_->refused_asks;
-    detail::fail_with_reason(parcel.ask(), errc::overloaded,
-                             "its node has running_max entities, and they are busy");
-  }
-  note_overload("waits for its start, because running_max entities are busy",
-                [&] { return parcel.entity(); });
+void type_limits::note_slow_starts(const shard_parcel& parcel) {
+  note_overload(text_of_refusal(overload_cause::start).effect, [&] { return parcel.entity(); });
 }
 
 // Repeated calls must not keep out the messages that have only one attempt. A load that fills the

@@ -10,8 +10,10 @@
 #include <string>
 
 #include "persistence/messages/wake_host.hpp"
+#include "runtime/messaging/worker_backlog.hpp"
 #include "runtime/services/measures.hpp"
 #include "runtime/services/place_pool.hpp"
+#include "sharding/admission.hpp"
 #include "sharding/late_asks.hpp"
 #include "sharding/parcel_queue.hpp"
 
@@ -65,14 +67,18 @@ class type_limits {
   [[nodiscard]] bool skips(const detail::ask_state* ask, const detail::cell* entity) noexcept;
   /// The same for a message whose entity has not started.
   [[nodiscard]] bool skips(const shard_parcel& parcel) noexcept;
-  /// Fails the ask of a parcel because of `wait_max`. The caller gets `reason`, and the operator
-  /// sees `effect`, which must be a literal.
-  void refuse(const shard_parcel& parcel, std::string_view reason, std::string_view effect,
-              errc failure = errc::overloaded);
+  /// Fails the ask of a parcel, and records the cause for the operator.
+  void refuse(const shard_parcel& parcel, overload_cause cause, errc failure = errc::overloaded);
   /// Whether a message to another node must be refused, because its reply would come too late.
-  [[nodiscard]] bool is_link_behind(const shard_header& header) const noexcept;
-  /// The parcel arrives while starts have waited for a second, or for `wait_max`.
-  void note_slow_starts(const shard_parcel& parcel, bool is_refused);
+  ///
+  /// @param peer  The shard actor on that node; null if it is not known yet.
+  [[nodiscard]] bool is_link_behind(const shard_header& header,
+                                    const detail::actor_handle* peer) const;
+  /// The parcel arrives while starts have waited for a second.
+  void note_slow_starts(const shard_parcel& parcel);
+  [[nodiscard]] const std::shared_ptr<detail::worker_backlog>& workers() const noexcept {
+    return workers_;
+  }
   /// Whether the parcel may wait. From then on it counts, until it is destroyed.
   ///
   /// @param queued  The messages before it. Repeated calls have a limit for that number, too.
@@ -98,6 +104,9 @@ class type_limits {
   expired_share expired_share_;
   detail::log_limit sample_limit_;
   std::atomic<std::size_t> queued_bytes_ = 0;
+  // Asks in mailboxes may outlive the type.
+  std::shared_ptr<detail::worker_backlog> workers_ =
+      std::make_shared<detail::worker_backlog>(chosen_.wait_max);
 };
 
 }  // namespace casty::sharding

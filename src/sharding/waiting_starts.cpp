@@ -9,16 +9,13 @@
 
 namespace casty::sharding {
 
+duration waiting_starts::longest_wait() const noexcept {
+  return entered_at_.empty() ? duration() : host_.limits().now() - entered_at_.front();
+}
+
 detail::place_pool::place waiting_starts::enter(parcel_ptr& parcel) {
-  type_limits& limits = host_.limits();
-  const duration waited = entered_at_.empty() ? duration() : limits.now() - entered_at_.front();
-  const duration wait_max = limits.chosen().wait_max;
-  const bool is_refused = parcel->ask() != nullptr && wait_max != duration() && waited > wait_max;
-  if (is_refused || waited > duration::seconds(1)) {
-    limits.note_slow_starts(*parcel, is_refused);
-  }
-  if (is_refused) {
-    return {};
+  if (longest_wait() > duration::seconds(1)) {
+    host_.limits().note_slow_starts(*parcel);
   }
   auto found = starts_.find(parcel->entity());
   if (found == starts_.end()) {

@@ -26,6 +26,7 @@ class waiting_starts {
   explicit waiting_starts(shard_host& host) noexcept : host_(host) {}
 
   [[nodiscard]] std::size_t size() const noexcept { return starts_.size(); }
+  [[nodiscard]] duration longest_wait() const noexcept;
   /// Returns a place if the entity of the parcel may start now. Otherwise it takes the parcel.
   [[nodiscard]] detail::place_pool::place enter(parcel_ptr& parcel);
   /// Returns the place of an entity, and its messages that are not skipped. Both are empty unless

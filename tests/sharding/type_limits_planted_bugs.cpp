@@ -5,6 +5,7 @@
 
 #include <doctest/doctest.h>
 
+#include "support/admission_scenarios.hpp"
 #include "support/backlog_scenarios.hpp"
 #include "support/seed_search.hpp"
 
@@ -36,7 +37,10 @@ TEST_CASE("sharding/type_limits: each planted bug breaks a promise within 500 se
                                   detection{run_starts, 1},
                                   detection{run_join, 1},
                                   detection{run_throwing_commands, 1},
-                                  detection{run_crashing_reminder, 1}};
+                                  detection{run_crashing_reminder, 1},
+                                  detection{run_busy_workers, 1},
+                                  detection{run_waiting_start, 1},
+                                  detection{run_slow_peer, 1}};
 
   support::detect_each(detections, casty::sharding::planted_bugs, casty::sharding::planted_bug);
 }

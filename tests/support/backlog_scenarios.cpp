@@ -17,14 +17,6 @@ namespace {
 using namespace std::chrono_literals;
 using simulation::cluster;
 
-// CASTY_FIGURES=yes prints the figures of the scenarios.
-void expect_share(cluster& c, const char* promise, double share, double least) {
-  if (share < least || std::getenv("CASTY_FIGURES") != nullptr) {  // NOLINT(concurrency-mt-unsafe)
-    std::printf("%s: %.1f %%\n", promise, 100 * share);
-  }
-  c.check(promise, share >= least);
-}
-
 void expect_recovery(service& s, cluster& c, load usual) {
   const duration began = c.now();
   usual.lasts = 30s;
@@ -68,6 +60,13 @@ double measure_capacity(service& s, cluster& c) {
 }
 
 }  // namespace
+
+void expect_share(cluster& c, const char* promise, double share, double least) {
+  if (share < least || std::getenv("CASTY_FIGURES") != nullptr) {  // NOLINT(concurrency-mt-unsafe)
+    std::printf("%s: %.1f %%\n", promise, 100 * share);
+  }
+  c.check(promise, share >= least);
+}
 
 simulation::report run_overload(std::uint64_t seed, double times, bool is_once,
                                 std::optional<unsigned> caller) {

@@ -11,6 +11,9 @@ namespace support::backlogs {
 /// An entity with handlers of 20 ms can answer so many requests in a second.
 inline constexpr double capacity = 50;
 
+/// Checks a promise. CASTY_FIGURES=yes prints the share.
+void expect_share(simulation::cluster& c, const char* promise, double share, double least);
+
 /// An open-loop load of `times` the capacity keeps 80 % of it, and then the entity recovers.
 simulation::report run_overload(std::uint64_t seed, double times, bool is_once,
                                 std::optional<unsigned> caller);

@@ -14,7 +14,7 @@ BUGS = {
         ("const bool is_skipping = ", "const bool is_skipping = !BUG && "),
     ],
     "a queue that stands refuses nothing": [
-        ("if (receiver.asks->stands(now))", "if (!BUG && receiver.asks->stands(now))"),
+        ("if (delays.mailbox > ", "if (!BUG && delays.mailbox > "),
     ],
     "silence repeats a request": [
         ("= ticks_of_first_silence <<", "= (BUG ? 50 : ticks_of_first_silence) <<"),
@@ -34,6 +34,15 @@ BUGS = {
     ],
     "no attempt is noted": [
         ("&& shard->follows_failure()", "&& !BUG && shard->follows_failure()"),
+    ],
+    "overloaded workers refuse nothing": [
+        ("if (wait_for_worker(delays) > ", "if (!BUG && wait_for_worker(delays) > "),
+    ],
+    "waiting starts refuse nothing": [
+        ("&& delays.place > ", "&& !BUG && delays.place > "),
+    ],
+    "a slow peer stops the asks to all peers": [
+        ("link->is_behind(*peer)", "(BUG || link->is_behind(*peer))"),
     ],
 }
 

@@ -1,35 +1,90 @@
 #include "runtime/messaging/ask_queue.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "runtime/services/measures.hpp"
+#include "runtime/state/worker.hpp"
 
 namespace casty::detail {
 
 namespace {
 
-constexpr std::int64_t groups_in_wait_max = 32;
+constexpr std::int64_t groups_in_horizon = 32;
 constexpr std::int64_t catch_up_ns_max = 15'000'000'000;  // the default deadline of `exactly_once`
 
 }  // namespace
 
+ask_queue::ask_queue(duration horizon, duration now,
+                     std::shared_ptr<worker_backlog> workers) noexcept
+    : horizon_(horizon), workers_(std::move(workers)), in_storage_since_(now.count()) {}
+
+// An ask that was added may have failed before it was posted.
+ask_queue::~ask_queue() {
+  if (waiting_ != 0) {
+    workers_->remove_entity();
+  }
+}
+
+duration ask_queue::precision() const noexcept {
+  return duration::nanoseconds(horizon_.count() / groups_in_horizon);
+}
+
 void ask_queue::drop_left() {
-  const std::uint64_t left = left_.load(std::memory_order_relaxed);
-  std::erase_if(groups_, [left](const group& each) { return each.last <= left; });
+  std::erase_if(groups_, [count = left()](const group& each) { return each.last <= count; });
 }
 
 void ask_queue::add(duration now) {
   drop_left();
-  if (groups_.empty() ||
-      (now - groups_.back().added_at).count() > wait_max_.count() / groups_in_wait_max) {
+  if (groups_.empty() || now - groups_.back().added_at > precision()) {
     groups_.push_back({now, 0});
   }
   groups_.back().last = ++added_;
+  if (waiting_.fetch_add(1, std::memory_order_relaxed) == 0) {
+    workers_->add_entity();
+  }
 }
 
-bool ask_queue::stands(duration now) {
+void ask_queue::note_left() noexcept {
+  if (waiting_.fetch_sub(1, std::memory_order_relaxed) == 1) {
+    workers_->remove_entity();
+  }
+  if (const worker* const taker = worker::current()) {
+    workers_->note_taken(duration::nanoseconds(taker->now),
+                         duration::nanoseconds(taker->inbox->lap_ns));
+  }
+}
+
+// An entity that keeps up takes asks at the rate of their arrival, and writes small batches. That
+// rate is not its capacity, so only a queue that stands is measured.
+//
+// A flood is admitted until its cost is known, so the rate must not get lost while the flood lasts.
+// Therefore the rate outlives an overloaded queue for a while, and old asks alone do not count as a
+// wait: refusing until they have left would empty the queue.
+duration ask_queue::expected_wait(duration now) {
   drop_left();
-  return !groups_.empty() && now - groups_.front().added_at > wait_max_;
+  const duration age = groups_.empty() ? duration() : now - groups_.front().added_at;
+  const bool stands = age > precision();
+  if (!stands && (backlog_ == nullptr || now >= backlog_->kept_until)) {
+    backlog_ = nullptr;
+    return age;
+  }
+  const std::uint64_t count = left();
+  if (backlog_ == nullptr) {
+    backlog_ = std::make_unique<backlog>(backlog{drain_meter(horizon_), now, count, now});
+  } else if (!stands || count != backlog_->left) {
+    const duration step = now - std::exchange(backlog_->sampled_at, now);
+    const std::uint64_t asks = count - std::exchange(backlog_->left, count);
+    if (stands) {
+      backlog_->meter.add_step(step, static_cast<std::int64_t>(asks));
+    }
+  }
+  const duration work = duration::nanoseconds(backlog_->meter.time_per_item().count() *
+                                              static_cast<std::int64_t>(added_ - count));
+  if (work > horizon_ && stands) {
+    backlog_->kept_until = now + horizon_;
+  }
+  return work == duration() ? age : std::max(work, now - backlog_->sampled_at);
 }
 
 errc ask_queue::refusal_of_attempt(duration now) const noexcept {

@@ -1,13 +1,16 @@
 /// @file
-/// `ask_queue`: how long the asks in the mailbox of an entity have waited.
+/// `ask_queue`: how long a new ask is expected to wait in the mailbox of an entity.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "casty/core/duration.hpp"
 #include "casty/core/error.hpp"
+#include "runtime/messaging/drain_meter.hpp"
+#include "runtime/messaging/worker_backlog.hpp"
 
 namespace casty::detail {
 
@@ -18,17 +21,23 @@ namespace casty::detail {
 /// Invariant: asks leave in the order in which they were added.
 class ask_queue {
  public:
-  ask_queue(duration wait_max, duration now) noexcept
-      : wait_max_(wait_max), in_storage_since_(now.count()) {}
+  /// @param horizon  The scale of the waits that matter, which sets the precision.
+  /// @param workers  Counts this entity while it has asks.
+  ask_queue(duration horizon, duration now, std::shared_ptr<worker_backlog> workers) noexcept;
+  ask_queue(const ask_queue&) = delete;
+  ask_queue& operator=(const ask_queue&) = delete;
+  ~ask_queue();
 
   // For the shard actor.
   void add(duration now);
-  /// Whether the oldest ask has waited for longer than `wait_max`.
-  [[nodiscard]] bool stands(duration now);
-  [[nodiscard]] bool has_any_left() const noexcept { return left_ != 0; }
+  /// The time that the waiting asks need at the rate at which asks have left, and at least the time
+  /// since an ask has left. Each call is also a sample of that rate. While the rate is unknown,
+  /// this is the age of the oldest ask.
+  [[nodiscard]] duration expected_wait(duration now);
+  [[nodiscard]] bool has_any_left() const noexcept { return left() != 0; }
 
   /// @thread  Any.
-  void note_left() noexcept { left_.fetch_add(1, std::memory_order_relaxed); }
+  void note_left() noexcept;
   /// The failure for a refused attempt of `exactly_once`. Its sender repeats `unavailable`: the
   /// entity waits for its storage, as in a failover, or still catches up after such a wait.
   ///
@@ -46,12 +55,26 @@ class ask_queue {
     std::uint64_t last;
   };
 
+  /// Exists while the queue stands, so other entities do not pay for its memory.
+  struct backlog {
+    drain_meter meter;
+    duration sampled_at;
+    std::uint64_t left;
+    duration kept_until;  // even if the queue does not stand
+  };
+
+  [[nodiscard]] std::uint64_t left() const noexcept {
+    return added_ - waiting_.load(std::memory_order_relaxed);
+  }
+  [[nodiscard]] duration precision() const noexcept;
   void drop_left();
 
-  duration wait_max_;
+  duration horizon_;
+  std::shared_ptr<worker_backlog> workers_;
   std::vector<group> groups_;
+  std::unique_ptr<backlog> backlog_;
   std::uint64_t added_ = 0;
-  std::atomic<std::uint64_t> left_ = 0;
+  std::atomic<std::uint64_t> waiting_ = 0;
   std::atomic<bool> is_recovering_ = true;
   std::atomic<std::int64_t> in_storage_since_;  // INT64_MAX: it does not wait
   std::atomic<std::int64_t> catches_up_until_ = 0;

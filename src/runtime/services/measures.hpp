@@ -20,6 +20,7 @@
 #include "runtime/services/failure_runs.hpp"
 #include "runtime/services/loss_log.hpp"
 #include "runtime/services/metric_list.hpp"
+#include "runtime/services/overload_cause.hpp"
 #include "runtime/services/stuck_reasons.hpp"
 #include "runtime/services/top_list.hpp"
 #include "runtime/state/worker_stats.hpp"
@@ -131,6 +132,9 @@ struct entity_meter {
   log_limit wake_log;
   log_limit delivery_log;
   log_limit clock_log;
+
+  // The parts of `refused_asks`, by `overload_cause`.
+  std::array<std::atomic<std::uint64_t>, overload_causes> refusals = {};
 };
 
 /// The calls of one kind that the entities of a type have offered on this node.

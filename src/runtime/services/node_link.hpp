@@ -28,6 +28,8 @@ class node_link {
                                           std::function<void()> retry) = 0;
   /// Called when all actors have stopped, or have not stopped in time.
   virtual void system_terminated() = 0;
+  /// True if `actor` is a proxy, and the replies of its node arrive more slowly than asks leave.
+  [[nodiscard]] virtual bool is_behind(const actor_handle& actor) = 0;
 
   /// Waits for the jobs that the node has reserved, and takes no others. False if the node has no
   /// distributed data. Otherwise its handlers must finish while it is a member.
@@ -38,7 +40,7 @@ class node_link {
   bool has_lost_copies = false;
   /// See `clustered_actor_system::started`.
   std::function<void()> program_started = [] {};
-  /// Until this time, replies reach the node more slowly than it asks; 0 before its first flood.
+  /// From this time on, `is_behind` is false for all nodes; 0 before the first flood.
   /// See `node::note_slow_refusal`.
   std::atomic<std::int64_t> behind_until_ns = 0;
   /// The system that actors see; null if there is none.

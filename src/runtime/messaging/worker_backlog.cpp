@@ -1,0 +1,35 @@
+#include "runtime/messaging/worker_backlog.hpp"
+
+#include <algorithm>
+
+namespace casty::detail {
+
+bool worker_backlog::is_measuring(duration now) const noexcept {
+  const std::int64_t long_lap_at_ns = long_lap_at_ns_.load(std::memory_order_relaxed);
+  return long_lap_at_ns != never && now.count() - long_lap_at_ns <= horizon_.count();
+}
+
+void worker_backlog::note_taken(duration now, duration lap) noexcept {
+  const bool is_lap_long = lap >= meter_.evidence_min();
+  if (!is_lap_long && !is_measuring(now)) [[likely]] {
+    return;
+  }
+  const std::scoped_lock lock(mutex_);
+  now = std::max(now, taken_at_);  // each worker has read the clock at another moment
+  if (is_measuring(now)) {
+    meter_.add_step(std::min(now - taken_at_, lap), 1);
+  } else {
+    meter_.reset();
+  }
+  taken_at_ = now;
+  per_ask_ns_ = meter_.time_per_item().count();
+  if (is_lap_long) {
+    long_lap_at_ns_ = now.count();
+  }
+}
+
+duration worker_backlog::expected_lap(duration now) const noexcept {
+  return duration::nanoseconds(is_measuring(now) ? per_ask_ns_ * entities_ : 0);
+}
+
+}  // namespace casty::detail

@@ -1,0 +1,14 @@
+/// @file
+/// `overload_cause`: the queue because of which an ask to an entity was refused.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+namespace casty::detail {
+
+/// docs/overload.md has a row for each.
+enum class overload_cause : std::uint8_t { blocked_worker, entity, worker, start, link };
+inline constexpr std::size_t overload_causes = static_cast<std::size_t>(overload_cause::link) + 1;
+
+}  // namespace casty::detail
