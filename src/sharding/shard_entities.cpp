@@ -8,6 +8,7 @@
 #include "runtime/messaging/ask_queue.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
+#include "runtime/scheduler/network_worker.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
 #include "sharding/type_limits.hpp"
@@ -82,7 +83,8 @@ shard_entities::entity* shard_entities::start_for(parcel_ptr& parcel) {
 
 owner_delays shard_entities::delays_for(const entity* running) const {
   const duration now = host_.limits().now();
-  const auto* const home = home_of((running == nullptr ? host_.self() : running->actor).actor);
+  const auto* const home = running == nullptr ? expected_home_of_entity(host_.self().actor)
+                                              : home_of(running->actor.actor);
   const duration lap = duration::nanoseconds(home->lap_ns);
   // The worker that runs this code is not blocked. The cell of an entity that has just ended may
   // belong to another system already.
