@@ -25,7 +25,7 @@ constexpr std::int64_t pause_per_search = 20;
 constexpr duration watched_age_min = duration::seconds(60);
 constexpr duration refusal_age_max = duration::milliseconds(500);
 constexpr duration refusing_time = duration::milliseconds(100);
-constexpr std::size_t flood_asks = 10'000;
+constexpr std::size_t flood_asks = 5000;  // all of them may wait in the link to one peer
 constexpr std::size_t late_notice_bytes_max = std::size_t{64} << 10U;
 
 }  // namespace

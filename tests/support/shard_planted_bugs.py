@@ -18,8 +18,8 @@ BUGS = {
             f"const actor_handle* const peer = peers_.find(is_old ? {FORMER}->second : owner_);",
         ),
         (
-            "    header.epoch = epoch_;",
-            f"    header.epoch = is_old ? {FORMER}->first : epoch_;",
+            "  header.epoch = epoch_;",
+            f"  header.epoch = is_old ? {FORMER}->first : epoch_;",
         ),
     ],
     "no flush is sent": [
