@@ -9,8 +9,6 @@
 
 #include "casty/runtime/detail/explained_reply.hpp"
 #include "casty/sharding/sharded.hpp"
-#include "config/resolving.hpp"
-#include "core/reject_if.hpp"
 #include "ddata/client/client.hpp"
 #include "ddata/client/surveyor.hpp"
 #include "ddata/format/messages.hpp"
@@ -21,7 +19,7 @@
 #include "persistence/streams/stream_store.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/client_shards.hpp"
-#include "sharding/shard_count.hpp"
+#include "sharding/type_settings.hpp"
 
 namespace casty {
 
@@ -29,35 +27,11 @@ namespace {
 
 using detail::journal_access;
 
-constexpr std::uint32_t default_replicas = 2;
-
 bool is_in_memory(const distributed_options& options) noexcept {
   const streams::stream_source* const source =
       options.journal ? journal_access::streams_of(*options.journal) : nullptr;
   return !options.journal ||
          (source != nullptr && source->medium() == streams::store_medium::memory);
-}
-
-// Each value comes from the code, the entry of the name in the configuration, or its defaults.
-replication_options replication_of(const configuration* config, const std::string& name,
-                                   replication_options options) {
-  const replication_settings own = config == nullptr
-                                       ? replication_settings()
-                                       : detail::own_settings_for(*config, name).replication;
-  const replication_settings defaults =
-      config == nullptr ? replication_settings() : config->defaults.replication;
-  options.replicas = options.replicas ? options.replicas : own.replicas;
-  reject_if(options.replicas == 0U,
-            "replication.replicas of '" + name +
-                "' is 0, but data in memory or SQLite moves with its copies; set 1 or more, "
-                "which also works on a single node");
-  if (!options.replicas) {
-    options.replicas = defaults.replicas.value_or(0) == 0 ? default_replicas : defaults.replicas;
-  }
-  options.min_acks = options.min_acks ? options.min_acks
-                     : own.min_acks   ? own.min_acks
-                                      : defaults.min_acks;
-  return options;
 }
 
 // The name is a part of the type's definition. So the cluster refuses a node with the other kind of
@@ -83,13 +57,18 @@ std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
   detail::system_services* const system = detail::services_of(node);
   const journal store = options.journal ? *options.journal : in_memory_journal();
   const bool is_replicated = journal_access::streams_of(store) != nullptr;
-  const replication_options replication =
-      is_replicated ? replication_of(system->config.get(), name, options.replication)
-                    : options.replication;
-  const std::uint32_t num_shards =
-      options.num_shards == distributed_options().num_shards
-          ? sharding::configured_num_shards(node, name, options.num_shards, store)
-          : options.num_shards;
+  const sharding::type_settings type = sharding::resolve_data(node, name,
+                                                              {.num_shards = options.num_shards,
+                                                               .role = options.role,
+                                                               .journal = store,
+                                                               .replication = options.replication},
+                                                              distributed_options().num_shards);
+  const std::uint32_t num_shards = type.placement.num_shards;
+  replication_options replication = options.replication;
+  if (type.replication) {
+    replication.replicas = type.replication->rules.replicas;
+    replication.min_acks = type.replication->rules.min_acks;
+  }
   // Clusters with different names may share a database.
   const auto settings = std::make_shared<const ddata::shard_settings>(
       ddata::shard_settings{name, num_shards, store, is_replicated, is_in_memory(options),
@@ -103,14 +82,7 @@ std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
                                           static_cast<std::uint32_t>(running->size()));
       });
   const detail::shard_actors shard_actors =
-      detail::open_shards(node, name, protocol_of_shards(is_replicated), make_shard,
-                          {.num_shards = num_shards,
-                           .role = options.role,
-                           .passivate_after = {},
-                           .mailbox = {},
-                           .dispatcher = dispatcher::shared,
-                           .journal = store,
-                           .replication = replication});
+      detail::open_shards(node, protocol_of_shards(is_replicated), make_shard, type);
   const auto running_shards = static_cast<std::uint32_t>(shard_actors->size());
   auto port = std::make_shared<ddata::client_port>(
       ddata::port_settings{name, node.address(), running_shards, replication.min_acks != 0U,

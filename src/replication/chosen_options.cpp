@@ -4,8 +4,6 @@
 #include <cstdint>
 #include <string>
 
-#include "casty/config/settings.hpp"
-#include "config/resolving.hpp"
 #include "persistence/admission.hpp"
 #include "persistence/streams/stream_store.hpp"
 
@@ -76,19 +74,17 @@ void check_store(const std::string& type, const streams::stream_source* source) 
 
 }  // namespace
 
-std::optional<chosen_options> choose_options(const shared_configuration& config,
-                                             const detail::shard_type_options& type,
+std::optional<chosen_options> choose_options(const detail::shard_type_options& type,
                                              const replication_options& code,
+                                             const replication_settings& entry,
+                                             const replication_settings& defaults,
                                              const std::optional<journal>& store) {
   const streams::stream_source* const source =
       store ? detail::journal_access::streams_of(*store) : nullptr;
-  replication_options options = code;
-  if (config.get() != nullptr) {
-    options = completed(options, detail::own_settings_for(*config.get(), type.name).replication);
-    // `replicas = 0` turns replication off, whatever the defaults say about `min_acks`.
-    if (type.pinned_to.empty() && (!store || source != nullptr) && options.replicas != 0U) {
-      options = completed(options, config.get()->defaults.replication);
-    }
+  replication_options options = completed(code, entry);
+  // `replicas = 0` turns replication off, whatever the defaults say about `min_acks`.
+  if (type.pinned_to.empty() && (!store || source != nullptr) && options.replicas != 0U) {
+    options = completed(options, defaults);
   }
   chosen_options chosen{.rules = {options.replicas.value_or(0), options.min_acks},
                         .serves_alone = options.serves_alone.value_or(false),

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "casty/cluster/detail/shard_directory.hpp"
-#include "casty/config/shared_configuration.hpp"
+#include "casty/config/settings.hpp"
 #include "casty/core/duration.hpp"
 #include "casty/persistence/journal.hpp"
 #include "casty/replication/options.hpp"
@@ -23,11 +23,13 @@ struct chosen_options {
 /// Empty if the type has no replicas. `[defaults]` do not apply to a type that is pinned, or whose
 /// journal is shared by the nodes.
 ///
+/// @param entry  From `[actors.TYPE]`.
 /// @param store  `sharding_options::journal`.
 /// @throws       `casty::error` with bad_argument, which names the option.
-[[nodiscard]] std::optional<chosen_options> choose_options(const shared_configuration& config,
-                                                           const detail::shard_type_options& type,
+[[nodiscard]] std::optional<chosen_options> choose_options(const detail::shard_type_options& type,
                                                            const replication_options& code,
+                                                           const replication_settings& entry,
+                                                           const replication_settings& defaults,
                                                            const std::optional<journal>& store);
 
 }  // namespace casty::replication

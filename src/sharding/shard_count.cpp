@@ -1,10 +1,8 @@
 #include "sharding/shard_count.hpp"
 
-#include "casty/config/settings.hpp"
 #include "cluster/services/node_services.hpp"
 #include "persistence/admission.hpp"
 #include "persistence/streams/stream_store.hpp"
-#include "runtime/services/system_services.hpp"
 
 namespace casty::sharding {
 
@@ -25,14 +23,8 @@ bool can_open_copies(const std::optional<journal>& store, const std::string& typ
 }  // namespace
 
 std::uint32_t configured_num_shards(clustered_actor_system& node, const std::string& type,
-                                    std::uint32_t built_in, const std::optional<journal>& store) {
-  const configuration* const config = detail::services_of(node)->config.get();
-  const std::uint32_t configured =
-      config == nullptr ? built_in
-                        : settings_for(*config, type).sharding.num_shards.value_or(built_in);
-  if (configured == built_in) {
-    return built_in;
-  }
+                                    std::uint32_t built_in, std::uint32_t configured,
+                                    const std::optional<journal>& store) {
   auto& directory = detail::cluster_services_of(node).shards;
   const bool is_in_use =
       directory.num_shards_in_use(type) == built_in ||

@@ -11,11 +11,12 @@
 
 namespace casty::sharding {
 
-/// For a type whose option in the code has its default, `built_in`. A plain number does not show
-/// whether the program has set it. So the configuration applies, with a warning, unless other
-/// members or the copies in `store` use `built_in`.
+/// For a type whose option in the code has its default, `built_in`, while the configuration has
+/// another number. A plain number does not show whether the program has set it. So `configured`
+/// applies, with a warning, unless other members or the copies in `store` use `built_in`.
 [[nodiscard]] std::uint32_t configured_num_shards(clustered_actor_system& node,
                                                   const std::string& type, std::uint32_t built_in,
+                                                  std::uint32_t configured,
                                                   const std::optional<journal>& store);
 
 }  // namespace casty::sharding

@@ -18,11 +18,11 @@
 #include "casty/persistence/journal.hpp"
 #include "casty/sharding/detail/shard_region.hpp"
 #include "sharding/entity_list.hpp"
-#include "sharding/entity_options.hpp"
 #include "sharding/send_order.hpp"
 #include "sharding/shard.hpp"
 #include "sharding/shard_host.hpp"
 #include "sharding/shard_meter.hpp"
+#include "sharding/spawn_rules.hpp"
 #include "sharding/storage/shard_access.hpp"
 #include "sharding/storage/type_storage.hpp"
 #include "sharding/wake/list_searches.hpp"
@@ -41,7 +41,7 @@ struct shard_type {
   bool may_move = true;
   detail::shard_actors shards = {};
   detail::shard_directory* directory = nullptr;
-  std::shared_ptr<const entity_options> entities = {};
+  std::shared_ptr<const spawn_rules> entities = {};
   std::shared_ptr<type_storage> storage = {};
   std::shared_ptr<detail::entity_meter> meter = {};
   std::shared_ptr<list_searches> searches = std::make_shared<list_searches>();

@@ -9,6 +9,7 @@
 
 #include "casty/config/load.hpp"
 #include "casty/sharding/detail/shard_number.hpp"
+#include "config/resolving.hpp"
 #include "support/folder.hpp"
 #include "support/replicated_run.hpp"
 
@@ -84,7 +85,7 @@ TEST_CASE("replication/chosen_options: spawn refuses a file with another number 
 
 TEST_CASE(
     "replication/chosen_options: the code precedes the entry of a type, and that the defaults") {
-  const casty::shared_configuration config = casty::parse_config(R"(
+  const casty::configuration config = casty::parse_config(R"(
 [defaults.replication]
 replicas = 2
 min_acks = 1
@@ -95,7 +96,9 @@ replication = { replicas = 3, min_acks = 2 }
 replication = { replicas = 0 }
 )");
   const auto choose = [&](const std::string& name, const casty::replication_options& code = {}) {
-    return casty::replication::choose_options(config, {.name = name}, code, std::nullopt);
+    return casty::replication::choose_options(
+        {.name = name}, code, casty::detail::own_settings_for(config, name).replication,
+        config.defaults.replication, std::nullopt);
   };
   using rules = casty::cluster::replication_rules;
 

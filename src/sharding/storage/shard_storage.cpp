@@ -6,7 +6,6 @@
 #include "cluster/services/node_services.hpp"
 #include "core/error_detail.hpp"
 #include "persistence/streams/stream_store.hpp"
-#include "runtime/services/system_services.hpp"
 #include "sharding/storage/journal_gate.hpp"
 #include "sharding/storage/start_guard.hpp"
 
@@ -172,32 +171,30 @@ class replicated_storage final : public shared_storage {
 
 std::unique_ptr<shard_storage> choose_storage(clustered_actor_system& node,
                                               detail::shard_type_options& type,
-                                              const sharding_options& options) {
-  const std::optional<replication::chosen_options> chosen = replication::choose_options(
-      detail::services_of(node)->config, type, options.replication, options.journal);
+                                              const type_settings& settings) {
+  const std::optional<replication::chosen_options>& chosen = settings.replication;
   const cluster::node_services& services = detail::cluster_services_of(node);
-  const start_guard guard{
-      .log = node.log(),
-      .services = &services,
-      .system = std::string(node.name()),
-      .type = type.name,
-      .is_replicated = chosen.has_value(),
-      .is_data = is_data_protocol(type.protocol),
-      .starts_empty = options.starts_empty,
-      .name_prefix = options.name_prefix,
-      .checks_prefix = options.hosted.has_default_prefix && !options.starts_empty};
+  const start_guard guard{.log = node.log(),
+                          .services = &services,
+                          .system = std::string(node.name()),
+                          .type = type.name,
+                          .is_replicated = chosen.has_value(),
+                          .is_data = is_data_protocol(type.protocol),
+                          .starts_empty = settings.starts_empty,
+                          .name_prefix = settings.name_prefix,
+                          .checks_prefix = settings.checks_prefix};
   if (const journal_status status =
-          options.journal ? guard.check(*options.journal) : journal_status();
+          settings.journal ? guard.check(*settings.journal) : journal_status();
       status.failed()) {
     throw error(status.failure, status.detail);
   }
   if (chosen) {
     type.is_replicated = true;
-    return std::make_unique<replicated_storage>(node, guard, type, *chosen, options.journal);
+    return std::make_unique<replicated_storage>(node, guard, type, *chosen, settings.journal);
   }
   type.checks_journal =
-      options.journal && type.pinned_to.empty() && services.shards.can_host(type.role);
-  return std::make_unique<shared_storage>(guard, type, options.journal);
+      settings.journal && type.pinned_to.empty() && services.shards.can_host(type.role);
+  return std::make_unique<shared_storage>(guard, type, settings.journal);
 }
 
 }  // namespace casty::sharding

@@ -14,6 +14,7 @@
 #include "persistence/admission.hpp"
 #include "replication/replicated_type.hpp"
 #include "sharding/storage/storage_layout.hpp"
+#include "sharding/type_settings.hpp"
 
 namespace casty::sharding {
 
@@ -76,6 +77,6 @@ class shard_storage {
 /// @throws  `casty::error` with bad_argument.
 [[nodiscard]] std::unique_ptr<shard_storage> choose_storage(clustered_actor_system& node,
                                                             detail::shard_type_options& type,
-                                                            const sharding_options& options);
+                                                            const type_settings& settings);
 
 }  // namespace casty::sharding

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "config/resolving.hpp"
 #include "core/reject_if.hpp"
 #include "persistence/streams/stream_store.hpp"
 #include "runtime/services/system_services.hpp"
@@ -16,39 +15,31 @@
 namespace casty::sharding {
 
 type_storage::type_storage(clustered_actor_system& node, detail::shard_type_options& type,
-                           const sharding_options& options,
+                           const type_settings& settings,
                            std::shared_ptr<detail::entity_meter> meter)
     : node_(&node),
       running_projections_(std::make_shared<type_projections>()),
-      shards_(choose_storage(node, type, options)),
+      shards_(choose_storage(node, type, settings)),
       services_(&detail::cluster_services_of(node)),
-      journal_(options.journal),
+      journal_(settings.journal),
       layout_{.system = std::string(node.name()),
               .type = type.name,
               .num_shards = type.num_shards,
               .is_data = is_data_protocol(type.protocol),
               .is_singleton = meter->is_singleton,
-              .name_prefix = options.name_prefix,
-              .descendant_separator = options.descendant_separator},
-      checks_prefix_(options.hosted.has_default_prefix && !options.starts_empty),
-      warns_of_idle_stop_(options.passivate_after == sharding_options().passivate_after),
+              .name_prefix = settings.name_prefix,
+              .descendant_separator = settings.descendant_separator},
+      checks_prefix_(settings.checks_prefix),
+      form_(settings.form),
+      lacks_events_(settings.expects_events),
+      warns_of_idle_stop_(settings.warns_of_idle_stop),
       tokens_(type.num_shards) {
   shards_->describe(layout_);
   check_prefix();
-  detail::system_services* const system = detail::services_of(node);
-  limits_ = std::make_unique<type_limits>(
-      system,
-      layout_.is_data ? chosen_limits()
-                      : choose_limits(*system, type.name, options, layout_.is_singleton),
-      type.num_shards, std::move(meter));
-  if (options.remember_in) {
-    note_use(*options.remember_in);
-  } else if (layout_.has_streams() && !layout_.is_data) {
-    // `[defaults.replication]` is meant for those types that have events.
-    const configuration* const config = detail::services_of(node)->config.get();
-    lacks_events_ =
-        options.replication.replicas ||
-        (config != nullptr && detail::own_settings_for(*config, type.name).replication.replicas);
+  limits_ = std::make_unique<type_limits>(detail::services_of(node), settings.limits,
+                                          type.num_shards, std::move(meter));
+  if (settings.remember_in) {
+    note_use(*settings.remember_in);
   }
 }
 

@@ -48,13 +48,14 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   ///
   /// @throws  `casty::error` with bad_argument.
   type_storage(clustered_actor_system& node, detail::shard_type_options& type,
-               const sharding_options& options, std::shared_ptr<detail::entity_meter> meter);
+               const type_settings& settings, std::shared_ptr<detail::entity_meter> meter);
 
   /// As in `shard_storage`.
   void spawn(clustered_actor_system& node, const replication::shard_hooks& hooks);
   void stop() const;
 
   [[nodiscard]] clustered_actor_system& node() const noexcept { return *node_; }
+  [[nodiscard]] type_form form() const noexcept { return form_; }
   [[nodiscard]] type_projections& projections() const noexcept { return *running_projections_; }
   [[nodiscard]] shard_storage& shards() const noexcept { return *shards_; }
   [[nodiscard]] type_limits& limits() const noexcept { return *limits_; }
@@ -119,11 +120,12 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   std::optional<journal> journal_;  // of the options
   storage_layout layout_;
   bool checks_prefix_;
+  type_form form_;
   std::unique_ptr<type_limits> limits_;
   std::atomic<bool> has_other_journal_ = false;
   std::atomic<bool> has_stray_descendants_ = false;
   std::atomic<bool> has_unprefixed_ = false;
-  std::atomic<bool> lacks_events_ = false;  // although the user has chosen replicas for this type
+  std::atomic<bool> lacks_events_;  // although the user has chosen replicas for this type
   std::atomic<bool> is_checking_events_ = false;
   std::atomic<bool> has_events_ = false;
   std::atomic<bool> warns_of_idle_stop_;

@@ -1,6 +1,5 @@
 /// @file
-/// The mailbox, the supervision and the threads of the entities of one type: from the code, then
-/// from `[actors.TYPE]`, then from `[defaults]`.
+/// `spawn_rules`: the mailbox, the supervision and the thread of each actor of a sharded type.
 #pragma once
 
 #include <cstdint>
@@ -14,34 +13,38 @@
 
 namespace casty::sharding {
 
-/// @thread  Any.
-class entity_options {
- public:
-  /// The options in the code, as in `sharding_options`.
-  struct requested {
-    spawn_options spawn = {};
-    std::optional<one_for_one_strategy> supervision = {};
-    std::uint32_t threads = 0;
-  };
+/// A part of `type_settings`.
+struct spawn_settings {
+  casty::mailbox mailbox = {};
+  std::optional<one_for_one_strategy> supervision = {};
+  std::uint32_t threads = 0;  // 0: the type does not block
 
-  /// @throws  `casty::error` with bad_argument.
-  entity_options(shared_configuration config, const std::string& type, const requested& code);
+  // `[actors.ID]` ranks above `[defaults]`, but below the code and `[actors.TYPE]`.
+  bool id_may_set_capacity = true;
+  bool id_may_set_overflow = true;
+  bool id_may_set_dispatcher = true;
+};
+
+/// @thread  Any.
+class spawn_rules {
+ public:
+  /// @param config  Provides the entries of single ids.
+  spawn_rules(shared_configuration config, spawn_settings settings);
 
   /// @param needs_lease  See `entity_traits`.
   [[nodiscard]] detail::own_options of_entity(const std::string& id, bool needs_lease) const;
   /// A shard actor passes on the messages of many entities, and never drops its own ones.
   [[nodiscard]] detail::own_options of_shard_actor() const;
-  /// `[defaults]` only complete a strategy of the type. Without one, an entity has no limit.
+  /// Without a strategy of its type, an entity restarts without a limit.
   [[nodiscard]] const std::optional<one_for_one_strategy>& supervision() const noexcept {
-    return supervision_;
+    return settings_.supervision;
   }
 
  private:
   [[nodiscard]] casty::mailbox mailbox_with(const actor_settings& entry_of_id) const;
 
   shared_configuration config_;
-  actor_settings own_;  // of the code and the type, without the defaults
-  std::optional<one_for_one_strategy> supervision_;
+  spawn_settings settings_;
   std::unique_ptr<detail::thread_pool> pool_;  // null: the type does not block
 };
 

@@ -16,7 +16,7 @@
 #include "support/simulated_members.hpp"
 #include "support/thread_shortage.hpp"
 
-namespace entity_options_test {
+namespace spawn_rules_test {
 
 namespace behaviors = casty::behaviors;
 namespace simulation = casty::simulation;
@@ -88,7 +88,7 @@ std::set<int> handled_notes(const char* file, const casty::sharding_options& cod
   return handled;
 }
 
-TEST_CASE("sharding/entity_options: the mailbox comes from the code, the type, or the defaults") {
+TEST_CASE("sharding/spawn_rules: the mailbox comes from the code, the type, or the defaults") {
   const char* const both = "defaults.mailbox.capacity = 1\nactors.sleepers.mailbox.capacity = 2";
 
   CHECK(handled_notes("").size() == 5);
@@ -112,7 +112,7 @@ unsigned starts_after_failures(const char* file, const casty::sharding_options& 
   return starts;
 }
 
-TEST_CASE("sharding/entity_options: the supervision comes from the code or the type") {
+TEST_CASE("sharding/spawn_rules: the supervision comes from the code or the type") {
   const char* const of_type = "actors.sleepers.supervision.max_restarts = 1";
 
   CHECK(starts_after_failures("defaults.supervision.max_restarts = 1") == 6);
@@ -120,7 +120,7 @@ TEST_CASE("sharding/entity_options: the supervision comes from the code or the t
   CHECK(starts_after_failures(of_type, {.supervision = {{.max_restarts = 2}}}) == 3);
 }
 
-TEST_CASE("sharding/entity_options: a full shard drops only the messages of users") {
+TEST_CASE("sharding/spawn_rules: a full shard drops only the messages of users") {
   static constexpr unsigned count = 200;
   const auto scenario = [](simulation::cluster& c, State& state) {
     for (unsigned each = 0; each < count; ++each) {
@@ -199,7 +199,7 @@ struct blocking_node {
   casty::sharded_ref<Blocker> entities;
 };
 
-TEST_CASE("sharding/entity_options: a blocking type has as many threads as its options allow") {
+TEST_CASE("sharding/spawn_rules: a blocking type has as many threads as its options allow") {
   const char* const file = "[actors.blockers]\ndispatcher = 'blocking'\nthreads = 3";
 
   CHECK(blocking_node(file, {}).threads_of_many() == 3);
@@ -209,7 +209,7 @@ TEST_CASE("sharding/entity_options: a blocking type has as many threads as its o
   CHECK_THROWS_AS(blocking_node("", {.threads = 1025}), casty::error);
 }
 
-TEST_CASE("sharding/entity_options: a blocking entity does not start without any thread") {
+TEST_CASE("sharding/spawn_rules: a blocking entity does not start without any thread") {
   blocking_node blocking("", {.num_shards = 1, .dispatcher = casty::dispatcher::blocking});
   {
     const support::thread_shortage shortage;
@@ -234,7 +234,7 @@ TEST_CASE("sharding/entity_ref: hash and order agree with equality") {
   CHECK(std::unordered_set(refs).size() == 3);
 }
 
-TEST_CASE("sharding/entity_options: an entity that blocks does not silence the only worker") {
+TEST_CASE("sharding/spawn_rules: an entity that blocks does not silence the only worker") {
   blocking_node blocking("", {.num_shards = 1, .dispatcher = casty::dispatcher::blocking});
   const std::uint64_t blocked = blocking.thread_of("blocked");
 
@@ -244,4 +244,4 @@ TEST_CASE("sharding/entity_options: an entity that blocks does not silence the o
   CHECK(blocking.thread_of("other") != blocked);
 }
 
-}  // namespace entity_options_test
+}  // namespace spawn_rules_test

@@ -1,0 +1,246 @@
+#include "sharding/type_settings.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+#include "casty/config/settings.hpp"
+#include "casty/sharding/hosting.hpp"
+#include "cluster/services/node_services.hpp"
+#include "cluster/state/shard_table.hpp"
+#include "config/resolving.hpp"
+#include "core/reject_if.hpp"
+#include "persistence/admission.hpp"
+#include "runtime/services/system_services.hpp"
+#include "sharding/shard_count.hpp"
+#include "sharding/storage/storage_layout.hpp"
+
+namespace casty::sharding {
+
+namespace {
+
+constexpr std::uint32_t default_replicas = 2;  // of hosted types and distributed data
+constexpr std::uint32_t default_threads = 16;
+constexpr std::uint32_t threads_max = 1024;
+constexpr duration hosted_wait_max = duration::seconds(2);
+constexpr std::uint32_t hosted_waking_max = 64;
+constexpr std::uint32_t hosted_running_max = 100'000;
+
+// The parts of the configuration that apply to one type.
+struct type_config {
+  type_config(clustered_actor_system& node, std::string_view name) : type(name) {
+    if (const configuration* const config = detail::services_of(node)->config.get()) {
+      entry = detail::own_settings_for(*config, name);
+      defaults = config->defaults;
+      merged = settings_for(*config, name);
+    }
+  }
+
+  void refuse_if(bool is_wrong, const char* option, const std::string& problem) const {
+    reject_if(is_wrong, option + (" of '" + type + "' ") + problem);
+  }
+  // For an option whose value 0 in the code means "as configured".
+  [[nodiscard]] std::uint32_t choose(const char* option, std::uint32_t code,
+                                     std::uint32_t configured, std::uint32_t most) const {
+    refuse_if(code > most, option,
+              "is " + std::to_string(code) + "; allowed are up to " + std::to_string(most));
+    return code != 0 ? code : configured;
+  }
+
+  std::string type;
+  actor_settings entry;  // `[actors.TYPE]`
+  actor_settings defaults;
+  actor_settings merged;
+};
+
+duration seconds_or(const std::optional<double>& seconds, duration built_in) {
+  return seconds ? duration(std::chrono::duration<double>(*seconds)) : built_in;
+}
+
+bool can_keep_replicas(const std::optional<journal>& store) {
+  return store && detail::journal_access::streams_of(*store) != nullptr;
+}
+
+std::uint32_t num_shards_of(clustered_actor_system& node, const type_config& config,
+                            const sharding_options& code, std::uint32_t built_in) {
+  const std::uint32_t configured = config.merged.sharding.num_shards.value_or(built_in);
+  return code.num_shards != built_in || configured == built_in
+             ? code.num_shards
+             : configured_num_shards(node, config.type, built_in, configured, code.journal);
+}
+
+// These options have the same meaning in `entity_options` and `sharding_options`.
+template <class Options>
+detail::message_limits message_limits_of(const type_config& config, const Options& code) {
+  const sharding_settings& file = config.merged.sharding;
+  const detail::message_limits usual;
+  config.refuse_if(code.keep_keys_for < duration(), "keep_keys_for", "is negative");
+  return {
+      config.choose("reminders_max", code.reminders_max,
+                    file.reminders_max.value_or(usual.reminders_max), 10'000),
+      config.choose("deliveries_max", code.deliveries_max,
+                    file.deliveries_max.value_or(usual.deliveries_max), 1'000'000),
+      config.choose("stored_bytes_max", code.stored_bytes_max,
+                    file.stored_bytes_max.value_or(usual.stored_bytes_max), 1U << 30U),
+      config.choose("keys_max", code.keys_max, file.keys_max.value_or(usual.keys_max), 1'000'000),
+      code.keep_keys_for != duration()
+          ? code.keep_keys_for
+          : seconds_or(file.keep_keys_for_seconds, usual.keep_keys_for)};
+}
+
+// A zero in the code turns a limit off.
+chosen_limits limits_of(const type_config& config, const entity_options& code) {
+  const sharding_settings& file = config.merged.sharding;
+  return {.skips_late = code.skips_late.value_or(file.skips_late.value_or(true)),
+          .wait_max = code.wait_max.value_or(seconds_or(file.wait_max_seconds, hosted_wait_max)),
+          .waking_max = code.waking_max.value_or(file.waking_max.value_or(hosted_waking_max)),
+          .running_max = code.running_max.value_or(file.running_max.value_or(hosted_running_max)),
+          .messages = message_limits_of(config, code)};
+}
+
+// A zero in the code leaves the limit to the configuration.
+chosen_limits limits_of(const type_config& config, const sharding_options& code) {
+  const sharding_settings& file = config.merged.sharding;
+  config.refuse_if(code.running_max != 0 && code.remember_in, "running_max",
+                   "would stop entities that remember_in keeps running; remove one option");
+  return {.skips_late = code.skips_late || file.skips_late.value_or(false),
+          .wait_max =
+              code.wait_max != duration() ? code.wait_max : seconds_or(file.wait_max_seconds, {}),
+          .waking_max = code.waking_max != 0 ? code.waking_max : file.waking_max.value_or(0),
+          .running_max = code.running_max != 0 ? code.running_max : file.running_max.value_or(0),
+          .messages = message_limits_of(config, code)};
+}
+
+spawn_settings spawn_settings_of(const type_config& config, const sharding_options& code) {
+  actor_settings own = config.entry;
+  if (code.mailbox.capacity != mailbox::as_configured) {
+    own.mailbox = {code.mailbox.capacity, code.mailbox.overflow};
+  }
+  if (code.dispatcher != dispatcher::as_configured) {
+    own.dispatcher = code.dispatcher;
+  }
+  const actor_settings complete = detail::inherit(own, config.defaults);
+  const std::uint32_t threads =
+      config.choose("threads", code.threads,
+                    std::max(complete.threads.value_or(default_threads), 1U), threads_max);
+  // `[defaults]` only complete a strategy of the type.
+  const bool has_configured_strategy =
+      !code.supervision && own.supervision != supervision_settings();
+  return {.mailbox = {complete.mailbox.capacity.value_or(0),
+                      complete.mailbox.overflow.value_or(overflow::drop_new)},
+          .supervision = has_configured_strategy ? strategy_of(complete) : code.supervision,
+          .threads = complete.dispatcher == dispatcher::blocking ? threads : 0,
+          .id_may_set_capacity = !own.mailbox.capacity,
+          .id_may_set_overflow = !own.mailbox.overflow,
+          .id_may_set_dispatcher = !own.dispatcher};
+}
+
+// Applies the rules that all forms share. The caller has chosen `num_shards` and the limits.
+type_settings settings_of_form(type_form form, const type_config& config,
+                               const sharding_options& code, const chosen_limits& limits) {
+  config.refuse_if(limits.wait_max < duration(), "wait_max", "is negative; use 0 for no limit");
+  type_settings settings{
+      .form = form,
+      .placement = {.name = config.type,
+                    .num_shards = code.num_shards,
+                    .role = code.role,
+                    .strategy = code.strategy,
+                    .pinned_to = code.pinned_to},
+      .passivate_after = code.passivate_after,
+      .remember_in = code.remember_in,
+      .journal = code.journal,
+      .name_prefix = code.name_prefix,
+      .descendant_separator = code.descendant_separator,
+      .starts_empty = code.starts_empty,
+      .limits = limits,
+      .warns_of_idle_stop = code.passivate_after == sharding_options().passivate_after};
+  settings.spawn = spawn_settings_of(config, code);
+  settings.replication =
+      replication::choose_options(settings.placement, code.replication, config.entry.replication,
+                                  config.defaults.replication, code.journal);
+  if (form == type_form::singleton || code.remember_in) {  // these entities always run
+    settings.passivate_after = {};
+    settings.limits.running_max = 0;
+  }
+  // `[defaults.replication]` is meant only for the types that have events.
+  settings.expects_events = settings.replication && form != type_form::data && !code.remember_in &&
+                            (code.replication.replicas || config.entry.replication.replicas);
+  return settings;
+}
+
+}  // namespace
+
+type_settings resolve(clustered_actor_system& node, std::string_view type,
+                      const entity_options& code) {
+  const type_config config(node, type);
+  sharding_options common;
+  common.num_shards =
+      code.num_shards.value_or(config.merged.sharding.num_shards.value_or(common.num_shards));
+  common.role = code.role;
+  common.passivate_after = code.passivate_after;
+  common.mailbox = code.mailbox;
+  common.journal = code.journal ? *code.journal : node.storage();
+  common.replication = code.replication;
+  common.name_prefix = code.name_prefix.value_or(config.type + '/');
+  common.starts_empty = code.starts_empty;
+  if (!code.replication.replicas && !config.merged.replication.replicas &&
+      can_keep_replicas(common.journal)) {
+    common.replication.replicas = default_replicas;
+  }
+  if (const auto& adapt = detail::cluster_services_of(node).hosting.adapt_options) {
+    adapt(common);
+  }
+  type_settings settings =
+      settings_of_form(type_form::hosted, config, common, limits_of(config, code));
+  settings.checks_prefix = !code.name_prefix && !code.starts_empty;
+  return settings;
+}
+
+type_settings resolve(clustered_actor_system& node, std::string_view type,
+                      const sharding_options& code) {
+  const type_config config(node, type);
+  sharding_options common = code;
+  common.num_shards = num_shards_of(node, config, code, sharding_options().num_shards);
+  return settings_of_form(type_form::sharded, config, common, limits_of(config, code));
+}
+
+type_settings resolve_singleton(clustered_actor_system& node, std::string_view type,
+                                sharding_options code) {
+  const type_config config(node, type);
+  code.num_shards = 1;
+  code.threads = 1;
+  return settings_of_form(type_form::singleton, config, code, limits_of(config, code));
+}
+
+type_settings resolve_data(clustered_actor_system& node, std::string_view type,
+                           sharding_options code, std::uint32_t default_shards) {
+  const type_config config(node, type);
+  if (can_keep_replicas(code.journal)) {
+    const std::uint32_t of_defaults = config.defaults.replication.replicas.value_or(0);
+    code.replication.replicas =
+        code.replication.replicas.value_or(config.entry.replication.replicas.value_or(
+            of_defaults != 0 ? of_defaults : default_replicas));
+    config.refuse_if(code.replication.replicas == 0U, "replication.replicas",
+                     "is 0, but data in memory or SQLite moves with its copies; set 1 or more, "
+                     "which also works on a single node");
+  }
+  code.num_shards = num_shards_of(node, config, code, default_shards);
+  code.passivate_after = {};
+  code.mailbox = {};
+  code.dispatcher = dispatcher::shared;
+  return settings_of_form(type_form::data, config, code, {});
+}
+
+type_settings resolve_for_client(clustered_actor_system& client, std::string_view type,
+                                 const cluster::shard_definition& definition) {
+  const type_config config(client, type);
+  const sharding_options code{.num_shards = definition.num_shards,
+                              .passivate_after = {},
+                              .pinned_to = definition.pinned_to,
+                              .dispatcher = dispatcher::shared,
+                              .replication = {.replicas = 0, .min_acks = 0}};
+  return settings_of_form(
+      type_form::client, config, code,
+      is_data_protocol(definition.protocol) ? chosen_limits() : limits_of(config, code));
+}
+
+}  // namespace casty::sharding
