@@ -18,7 +18,7 @@
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/entity_places.hpp"
-#include "sharding/wake/call_parcel.hpp"
+#include "sharding/wake/task_parcel.hpp"
 
 namespace casty {
 
@@ -89,9 +89,8 @@ class eraser {
     }
     actor_context<erasure_order> ctx(self_);
     return ctx.await<detail::call_result>([&](reply_to<detail::call_result> done) {
-      sharding::send_call(
-          shard, order_->id,
-          {{.kind = detail::call_kind::erasure, .erasure_id = erasure_id}, {}, std::move(done)});
+      sharding::send_task(shard, order_->id,
+                          {detail::erasure_task{erasure_id}, {}, std::move(done)});
     });
   }
 

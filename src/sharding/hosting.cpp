@@ -8,7 +8,7 @@
 #include "runtime/system/own_actors.hpp"
 #include "sharding/entity_places.hpp"
 #include "sharding/type_settings.hpp"
-#include "sharding/wake/call_parcel.hpp"
+#include "sharding/wake/task_parcel.hpp"
 
 namespace casty::detail {
 
@@ -26,10 +26,10 @@ shard_actors host_entities(clustered_actor_system& node, std::string_view name,
                  options.commands_per_write, services.hosting.version}));
   // NOLINTEND(bugprone-unchecked-optional-access)
   const auto send = [&directory = services.shards, type](const std::string& id,
-                                                         open_call&& outcome) {
+                                                         open_task&& outcome) {
     if (const actor_handle shard = sharding::find_shard_actor(directory, type, id);
         shard.actor != nullptr) {
-      sharding::send_call(shard, id, std::move(outcome));
+      sharding::send_task(shard, id, std::move(outcome));
     }
   };
   shard_actors shards;

@@ -13,7 +13,7 @@
 #include "casty/sharding/projection.hpp"
 #include "sharding/entity_places.hpp"
 #include "sharding/storage/part_messages.hpp"
-#include "sharding/wake/call_parcel.hpp"
+#include "sharding/wake/task_parcel.hpp"
 #include "support/admin_request.hpp"
 #include "support/archived_bank.hpp"
 #include "support/erased_customer.hpp"
@@ -96,9 +96,10 @@ struct Shop {
     using casty::detail::call_result;
     auto* const ask = casty::detail::open_ask_for<call_result>(casty::detail::services_of(node()));
     auto receipt = casty::detail::ask_access::make<casty::future<call_result>>(ask);
-    sharding::send_call(
+    sharding::send_task(
         sharding::find_shard_actor(casty::detail::shards_of(node()), "customers", id), id,
-        {{.mark = {"sender", {7, {1, 1}, 1}}, .message = casty::detail::store_message(Count{})},
+        {casty::detail::delivery_task{.mark = {"sender", {7, {1, 1}, 1}},
+                                      .message = casty::detail::store_message(Count{})},
          {},
          casty::detail::reply_access::make<call_result>(ask)});
     REQUIRE(std::move(receipt).get().reason == "");

@@ -16,7 +16,7 @@
 #include "casty/runtime/metrics.hpp"
 #include "casty/runtime/routers.hpp"
 #include "sharding/entity_places.hpp"
-#include "sharding/wake/call_parcel.hpp"
+#include "sharding/wake/task_parcel.hpp"
 #include "support/data_cluster.hpp"
 #include "support/data_listeners.hpp"
 #include "support/faulty_journal.hpp"
@@ -208,12 +208,9 @@ TEST_CASE_FIXTURE(chat, "ddata/topic: a late message of a former owner does not 
     for (const unsigned epoch : {1U, 3U, 2U}) {
       auto& shards = casty::detail::shards_of(nodes.c[epoch - 1].system());
       const auto line = casty::detail::store_message(Line{epoch});
-      casty::sharding::send_call(casty::sharding::find_shard_actor(shards, "rooms", "entity"),
-                                 "entity",
-                                 {{.kind = casty::detail::call_kind::publication,
-                                   .message = line,
-                                   .values = {line.bytes},
-                                   .epoch = epoch}});
+      casty::sharding::send_task(
+          casty::sharding::find_shard_actor(shards, "rooms", "entity"), "entity",
+          {casty::detail::publication_task{.epoch = epoch, .label = line, .values = {line.bytes}}});
       nodes.c.run_for(100ms);
     }
 

@@ -20,6 +20,11 @@
 #include "sharding/storage/part_messages.hpp"
 #include "support/bytes.hpp"
 
+// record.py compiles this file with earlier releases, which have `call_content` in wake_host.hpp.
+#if __has_include("sharding/wake/task_codec.hpp")
+#include "sharding/wake/task_codec.hpp"
+#endif
+
 namespace releases {
 
 namespace {

@@ -7,7 +7,7 @@
 #include "casty/testkit/unexpected.hpp"
 #include "cluster/services/node_services.hpp"
 #include "sharding/entity_places.hpp"
-#include "sharding/wake/call_parcel.hpp"
+#include "sharding/wake/task_parcel.hpp"
 #include "support/messages_scenarios.hpp"
 #include "support/simulated_members.hpp"
 
@@ -138,8 +138,9 @@ simulation::report run_late_repetition(std::uint64_t seed) {
     const auto repeat = [&] {
       all.journals.expect_all_done();
       auto& shards = casty::detail::cluster_services_of(all.c[0].system()).shards;
-      casty::sharding::send_call(casty::sharding::find_shard_actor(shards, "accounts", "1"), "1",
-                                 {{.mark = {"0", delivery.number}, .message = delivery.message}});
+      casty::sharding::send_task(casty::sharding::find_shard_actor(shards, "accounts", "1"), "1",
+                                 {casty::detail::delivery_task{.mark = {"0", delivery.number},
+                                                               .message = delivery.message}});
       all.journals.expect_all_done();
     };
     repeat();

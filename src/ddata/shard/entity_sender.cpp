@@ -5,7 +5,7 @@
 #include "runtime/messaging/ask.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/entity_places.hpp"
-#include "sharding/wake/call_parcel.hpp"
+#include "sharding/wake/task_parcel.hpp"
 
 namespace casty::ddata {
 
@@ -46,15 +46,14 @@ void entity_sender::send_due() {
 void entity_sender::send(entity_deliveries::call&& next, duration deadline) {
   using detail::call_result;
   const std::size_t count = next.values.size();
-  detail::call_content content{
-      .kind = detail::call_kind::publication,
-      .mark = {from_.name},
-      .message = count == 0 ? detail::store_message(messages_missed{next.to.topic.substr(1)})
-                            : message_with_label(next.label),
-      .values = std::move(next.values),
-      .epoch = from_.epoch};
+  detail::publication_task content{
+      .data_shard = from_.name,
+      .epoch = from_.epoch,
+      .label = count == 0 ? detail::store_message(messages_missed{next.to.topic.substr(1)})
+                          : message_with_label(next.label),
+      .values = std::move(next.values)};
   if (count == 0) {
-    content.values.push_back(std::exchange(content.message.bytes, {}));
+    content.values.push_back(std::exchange(content.label.bytes, {}));
   }
   detail::ask_state* const ask =
       detail::open_future(*detail::services_of(*from_.system)->first_inbox,
@@ -73,7 +72,7 @@ void entity_sender::send(entity_deliveries::call&& next, duration deadline) {
   if (route.actor == nullptr) {
     detail::reply_access::fail(done, errc::unknown_type);
   } else {
-    sharding::send_call(route, id, {std::move(content), {}, std::move(done)});
+    sharding::send_task(route, id, {std::move(content), {}, std::move(done)});
   }
 }
 

@@ -8,7 +8,7 @@
 #include "casty/persistence/detail/entity_kind.hpp"
 #include "persistence/detail/command_batch.hpp"
 #include "persistence/detail/entity_state.hpp"
-#include "persistence/messages/entity_calls.hpp"
+#include "persistence/messages/serve_task.hpp"
 #include "persistence/messages/work_queue.hpp"
 #include "runtime/messaging/identified_requests.hpp"
 
@@ -90,7 +90,7 @@ task<behavior_base> entity_base::serve(const entity_call& message) {
     core_->work =
         std::make_unique<work_queue>(core_->state.log().actor(), commands().handlers.size());
   }
-  return serve_call(core_->state, core_->batch, *core_->work, message.call);
+  return serve_task(core_->state, core_->batch, *core_->work, message.call);
 }
 
 bool entity_base::has_open_batch() const noexcept { return core_->batch.is_open(); }

@@ -100,9 +100,9 @@ class attempt_queue {
       known.thread.reset();
     }
     if (ended.outcome) {
-      settings_.send(known.offer.entity, {{.kind = call_kind::outcome,
-                                           .mark = {std::move(ended.reminder_key)},
-                                           .message = std::move(*ended.outcome)}});
+      settings_.send(known.offer.entity,
+                     {outcome_task{.reminder_key = std::move(ended.reminder_key),
+                                   .message = std::move(*ended.outcome)}});
       calls_.erase(found);
     } else {
       ++settings_.meter->failures;

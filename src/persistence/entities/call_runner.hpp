@@ -24,7 +24,7 @@ struct call_offer {
 };
 
 /// Passes a call of the kind `outcome` to the entity with this id. It may be lost.
-using outcome_sender = std::function<void(const std::string& id, open_call&& outcome)>;
+using outcome_sender = std::function<void(const std::string& id, open_task&& outcome)>;
 
 struct runner_settings {
   std::shared_ptr<const performer> function;

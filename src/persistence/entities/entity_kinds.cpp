@@ -70,9 +70,9 @@ behavior_base stored_entity(std::shared_ptr<const entity_code> code, journal sto
     const actor_handle self = ref_access::get(ctx.self());
     const auto kind = std::make_shared<entity_kind>(without_runners);
     const auto send = [self, count = kind->code->messages](const std::string& /*id*/,
-                                                           open_call&& outcome) {
+                                                           open_task&& outcome) {
       post_message(self,
-                   seal_call(self, count, std::make_shared<const open_call>(std::move(outcome))));
+                   seal_task(self, count, std::make_shared<const open_task>(std::move(outcome))));
     };
     spawn_runners(*kind, send, [&self](behavior_base&& runner) {
       return spawn_own_child(self.actor, std::move(runner));

@@ -14,7 +14,7 @@ namespace casty::detail {
 
 namespace {
 
-void fail_call(const void* message, errc failure) {
+void fail_task(const void* message, errc failure) {
   static_cast<const entity_call*>(message)->call->fail(failure);
 }
 
@@ -110,7 +110,7 @@ class timer_waker final : public entity_waker {
     }
     expires_at_ = deadline;
     const actor_handle self = self_of(actor);
-    set_timer(actor, {own_timer_key, self, seal_call(self, commands_, {}), nullptr, delay});
+    set_timer(actor, {own_timer_key, self, seal_task(self, commands_, {}), nullptr, delay});
   }
 
   std::size_t commands_;
@@ -119,19 +119,19 @@ class timer_waker final : public entity_waker {
 
 }  // namespace
 
-envelope* seal_call(const actor_handle& entity, std::size_t commands,
-                    std::shared_ptr<const open_call> call) {
+envelope* seal_task(const actor_handle& entity, std::size_t commands,
+                    std::shared_ptr<const open_task> posted) {
   return seal_with<entity_call>(
       entity, tag_of(own_message::entity_call, commands),
-      [&](void* storage) { ::new (storage) entity_call{std::move(call)}; });
+      [&](void* storage) { ::new (storage) entity_call{std::move(posted)}; });
 }
 
-void post_call(const actor_handle& entity, std::shared_ptr<const open_call> call) {
-  static constexpr request_operations operations{&operations_of<entity_call>, &fail_call};
-  const std::size_t commands = call->readers.size();
+void post_task(const actor_handle& entity, std::shared_ptr<const open_task> posted) {
+  static constexpr request_operations operations{&operations_of<entity_call>, &fail_task};
+  const std::size_t commands = posted->readers.size();
   // A sender has one open delivery at a time. Behind a backlog, it would not get its share.
-  const auto post = is_queued_work(call->content.kind) ? post_identified_first : post_identified;
-  post({{}, &operations}, seal_call(entity, commands, std::move(call)));
+  const auto post = posted->is_queued_work() ? post_identified_first : post_identified;
+  post({{}, &operations}, seal_task(entity, commands, std::move(posted)));
 }
 
 duration wall_time_of(cell* actor) noexcept { return system_of(actor)->shared_wall_time(); }

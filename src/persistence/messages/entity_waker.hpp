@@ -16,8 +16,8 @@ namespace casty::detail {
 /// The clock of reminders.
 [[nodiscard]] duration wall_time_of(cell* actor) noexcept;
 /// @param commands  The number of messages in the protocol of the entity.
-[[nodiscard]] envelope* seal_call(const actor_handle& entity, std::size_t commands,
-                                  std::shared_ptr<const open_call> call);
+[[nodiscard]] envelope* seal_task(const actor_handle& entity, std::size_t commands,
+                                  std::shared_ptr<const open_task> posted);
 
 /// An entity of a shard may sleep or move, so the wake list of its shard wakes it. Any other actor
 /// has a timer, and no outbox. This interface hides the difference.

@@ -55,7 +55,7 @@ class work_turn {
   [[nodiscard]] bool is_closing() const noexcept {
     return waker().shard() != nullptr && waker().shard()->is_closing();
   }
-  [[nodiscard]] wall_ms added_at(const call_content& delivery) const noexcept;
+  [[nodiscard]] wall_ms added_at(const delivery_task& delivery) const noexcept;
   /// Null if no reminder is due by that time.
   [[nodiscard]] const stored_reminder* first_reminder(wall_ms due) const;
   void report_poison(const stored_message& message, const std::string& item,
@@ -63,12 +63,12 @@ class work_turn {
   void report_lost_fields(const stored_message& message, std::string_view lost) const;
   [[nodiscard]] task<journal_status> handle(message_readers readers, const stored_message& message,
                                             command_draft& draft);
-  [[nodiscard]] task<void> receive(const open_call& call);
+  [[nodiscard]] task<void> receive(const open_task& posted);
   [[nodiscard]] task<void> continue_wake_up(work_queue::wake_up& open);
   [[nodiscard]] task<void> fire(message_readers readers, stored_reminder reminder);
   [[nodiscard]] task<void> postpone(stored_reminder reminder, const std::string& reason);
   [[nodiscard]] task<void> continue_call(message_readers readers, stored_reminder reminder);
-  [[nodiscard]] task<void> take_outcome(const open_call& call);
+  [[nodiscard]] task<void> take_outcome(const open_task& posted);
   [[nodiscard]] task<void> apply_outcome(message_readers readers, stored_reminder outcome);
   [[nodiscard]] task<void> end_wake_up(const work_queue::wake_up& open);
   void report(const work_queue::wake_up& open) const;
@@ -140,14 +140,13 @@ task<journal_status> work_turn::handle(message_readers readers, const stored_mes
   co_return std::move(stored.failure);
 }
 
-wall_ms work_turn::added_at(const call_content& delivery) const noexcept {
-  return delivery.epoch != 0 ? static_cast<wall_ms>(delivery.epoch)
-                             : waker().now() - care_for_unknown_age;
+wall_ms work_turn::added_at(const delivery_task& delivery) const noexcept {
+  return delivery.added_at != 0 ? delivery.added_at : waker().now() - care_for_unknown_age;
 }
 
 // The receipt of a repetition waits, too: its first attempt may be in the open batch.
-task<void> work_turn::receive(const open_call& call) {
-  const call_content& delivery = call.content;
+task<void> work_turn::receive(const open_task& posted) {
+  const auto& delivery = std::get<delivery_task>(posted.content);
   journal_status status;
   if (waker().may_lose_commits()) {
     status = {errc::bad_argument,
@@ -160,13 +159,13 @@ task<void> work_turn::receive(const open_call& call) {
       auto noting = noted->begin(added_at(delivery));
       const bool may_run = co_await noting;
       if (!may_run) {
-        call.reply_to.tell({errc::unavailable, "processes have ended during it, so it is held"});
+        posted.reply_to.tell({errc::unavailable, "processes have ended during it, so it is held"});
         co_return;
       }
     }
     command_draft draft = messages_->new_draft();
     draft.add(delivery.mark);
-    status = co_await handle(call.readers, delivery.message, draft);
+    status = co_await handle(posted.readers, delivery.message, draft);
     if (noted) {
       auto ending = noted->end(status.failed());
       co_await ending;
@@ -174,11 +173,12 @@ task<void> work_turn::receive(const open_call& call) {
   }
   if (status.failed()) {
     report_poison(delivery.message, "from " + delivery.mark.sender, status.detail, false);
-    call.reply_to.tell({status.failure, status.detail});
+    posted.reply_to.tell({status.failure, status.detail});
   } else if (batch_->is_open()) {
-    messages_->add_action(shared_function<void()>([receipt = call.reply_to] { receipt.tell({}); }));
+    messages_->add_action(
+        shared_function<void()>([receipt = posted.reply_to] { receipt.tell({}); }));
   } else {
-    call.reply_to.tell({});
+    posted.reply_to.tell({});
   }
 }
 
@@ -239,12 +239,13 @@ task<void> work_turn::continue_call(message_readers readers, stored_reminder rem
 }
 
 // A reply counts only while its call is open.
-task<void> work_turn::take_outcome(const open_call& call) {
-  const auto found = records().reminders().find(call.content.mark.sender);
+task<void> work_turn::take_outcome(const open_task& posted) {
+  const auto& ended = std::get<outcome_task>(posted.content);
+  const auto found = records().reminders().find(ended.reminder_key);
   if (found != records().reminders().end() && is_open_call(found->second)) {
-    const stored_reminder outcome{found->first, call.content.message, call_in(found->second).began};
+    const stored_reminder outcome{found->first, ended.message, call_in(found->second).began};
     auto applying = apply_outcome(
-        call.readers.empty() ? state_->entity().commands().reminders : call.readers, outcome);
+        posted.readers.empty() ? state_->entity().commands().reminders : posted.readers, outcome);
     co_await applying;
   }
 }
@@ -277,7 +278,7 @@ task<void> work_turn::continue_wake_up(work_queue::wake_up& open) {
   }
   if (const stored_reminder* const first = first_reminder(began_at)) {
     const message_readers readers =
-        open.calls.empty() ? state_->entity().commands().reminders : open.calls.front()->readers;
+        open.tasks.empty() ? state_->entity().commands().reminders : open.tasks.front()->readers;
     auto firing = is_open_call(*first) ? continue_call(readers, *first) : fire(readers, *first);
     co_await firing;
   }
@@ -295,7 +296,7 @@ task<void> work_turn::continue_wake_up(work_queue::wake_up& open) {
 task<void> work_turn::end_wake_up(const work_queue::wake_up& open) {
   co_await batch_->make_current();
   // A late write could add work that the report lacks. A later write makes it fail.
-  const bool needs_fence = !open.calls.empty() && state_->log().may_have_late_write();
+  const bool needs_fence = !open.tasks.empty() && state_->log().may_have_late_write();
   if (needs_fence || messages_->has_receipts()) {
     messages_->stage_receipts();
     co_await batch_->write_messages();
@@ -303,7 +304,7 @@ task<void> work_turn::end_wake_up(const work_queue::wake_up& open) {
   if (records().can_finish_erasure()) {
     co_await batch_->finish_erasure();
   }
-  if (open.calls.empty()) {
+  if (open.tasks.empty()) {
     waker().continue_work();
   }
   report(open);
@@ -313,8 +314,8 @@ task<void> work_turn::end_wake_up(const work_queue::wake_up& open) {
 }
 
 void work_turn::report(const work_queue::wake_up& open) const {
-  for (const work_queue::call_ptr& each : open.calls) {
-    each->report_to.tell(messages_->report(each->content.mark.number.list));
+  for (const work_queue::task_ptr& each : open.tasks) {
+    each->report_to.tell(messages_->report(std::get<wake_up_task>(each->content).list_id));
   }
 }
 
@@ -324,10 +325,10 @@ task<behavior_base> work_turn::run() {
     if (!state_->is_current()) {
       co_await batch_->make_current();
     }
-    const work_queue::call_ptr delivery = queue_->begin_step();
-    auto working = delivery == nullptr ? continue_wake_up(*queue_->open_wake_up())
-                   : delivery->content.kind == call_kind::outcome ? take_outcome(*delivery)
-                                                                  : receive(*delivery);
+    const work_queue::task_ptr delivery = queue_->begin_step();
+    auto working = delivery == nullptr            ? continue_wake_up(*queue_->open_wake_up())
+                   : delivery->is<outcome_task>() ? take_outcome(*delivery)
+                                                  : receive(*delivery);
     co_await working;
   }
   if (batch_->is_open()) {

@@ -1,12 +1,13 @@
 /// @file
-/// The calls between an entity and the wake list of its shard.
+/// The interface between an entity and the wake list of its shard.
 #pragma once
 
 #include <cstdint>
 #include <memory>
 #include <string>
-#include <vector>
+#include <variant>
 
+#include "persistence/messages/entity_task.hpp"
 #include "persistence/messages/message_format.hpp"
 #include "wire/fixed_name.hpp"
 
@@ -41,50 +42,27 @@ struct announcement {
   wall_ms made_at = 0;  // if the clock is behind it, the entity must correct its times
 };
 
-/// Nodes exchange all but wake-ups, receipts and turns.
-enum class call_kind : std::uint8_t {
-  delivery = 1,
-  erasure = 2,
-  wake_up,
-  receipt,
-  publication,  // the messages of a topic
-  order,        // of an operator: see work_orders.hpp
-  turn,         // of a `work_queue`
-  outcome,      // of a call to the outside; `mark.sender` is the key of its reminder
-};
-
-/// Such calls wait in the `work_queue` of their entity.
-[[nodiscard]] constexpr bool is_queued_work(call_kind kind) noexcept {
-  return kind == call_kind::delivery || kind == call_kind::outcome;
-}
-
-/// Nodes exchange it, so new fields come last.
-struct call_content {
-  call_kind kind = call_kind::delivery;
-  /// A receipt has only the number, and a wake-up only the id of the list.
-  received_mark mark = {};
-  stored_message message = {};
-  std::uint64_t erasure_id = 0;  // random; an erasure with the same id only waits for the first
-  // A publication has the label of its values in `message`, and its data shard in `mark.sender`.
-  std::vector<std::string> values = {};
-  std::uint64_t epoch = 0;  // of that shard; a delivery has its `added_at` here, or 0 from 0.4
-};
-
-struct open_call {
-  call_content content;
+/// A task on its way to an entity, with the place for its reply.
+struct open_task {
+  entity_task content;
   message_readers readers = {};  // the shard actor adds them
   casty::reply_to<call_result> reply_to = ignored;
   casty::reply_to<entity_work> report_to = ignored;  // of a wake-up
-  std::string origin = {};                           // of an erasure: the address of its caller
 
+  template <class... Kinds>
+  [[nodiscard]] bool is() const noexcept {
+    return (std::holds_alternative<Kinds>(content) || ...);
+  }
+  /// Such tasks wait in the `work_queue` of their entity.
+  [[nodiscard]] bool is_queued_work() const noexcept { return is<delivery_task, outcome_task>(); }
   void fail(errc failure) const noexcept {
     reply_access::fail(reply_to, failure);
     reply_access::fail(report_to, failure);
   }
 };
 
-/// Sends a call to an entity. An entity that is not event-sourced fails it with not_event_sourced.
-void post_call(const actor_handle& entity, std::shared_ptr<const open_call> call);
+/// Sends a task to an entity. An entity that is not event-sourced fails it with not_event_sourced.
+void post_task(const actor_handle& entity, std::shared_ptr<const open_task> posted);
 
 /// Of one entity. The names are those of `sharding_options`.
 struct message_limits {

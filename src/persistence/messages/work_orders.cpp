@@ -147,33 +147,33 @@ call_result result_with(const work_listing& listing) {
 
 }  // namespace
 
-task<void> carry_out_order(entity_state& state, command_batch& batch, const open_call& call) {
-  const std::vector<std::string>& words = call.content.values;
+task<void> carry_out_order(entity_state& state, command_batch& batch, const open_task& posted) {
+  const auto& order = std::get<operator_task>(posted.content);
   constexpr std::array<std::string_view, 4> actions{"list", "show", "retry", "drop"};
-  if (words.size() != 2 || std::ranges::count(actions, words[0]) == 0) {
-    call.reply_to.tell({errc::bad_argument, "the owner of the entity lacks this order"});
+  if (std::ranges::count(actions, order.action) == 0) {
+    posted.reply_to.tell({errc::bad_argument, "the owner of the entity lacks this order"});
     co_return;
   }
   entity_messages& messages = state.messages();
   work_listing listing;
   std::optional<entity_view> view;
-  if (words[0] == "show") {
-    auto reading = view.emplace(words[1] == "all").add_state_and_events(state, listing);
+  if (order.action == "show") {
+    auto reading = view.emplace(order.item == "all").add_state_and_events(state, listing);
     co_await reading;
   }
-  std::optional<found_item> named = list_items(messages.records(), words[1], view, listing);
-  if (words[0] == "list" || view) {
+  std::optional<found_item> named = list_items(messages.records(), order.item, view, listing);
+  if (order.action == "list" || view) {
     add_reasons(listing, state.log());
-    call.reply_to.tell(result_with(listing));
+    posted.reply_to.tell(result_with(listing));
     co_return;
   }
   if (!named) {
-    call.reply_to.tell(
+    posted.reply_to.tell(
         {errc::bad_argument,
          "the entity has no such item; give it as --work lists it, such as reminder:KEY"});
     co_return;
   }
-  const bool drops = words[0] == "drop";
+  const bool drops = order.action == "drop";
   const delivery_number sent = named->delivery ? named->delivery->number : delivery_number();
   drops ? stage_drop(messages, *named) : stage_retry(messages, *named);
   co_await batch.write_messages();
@@ -187,7 +187,7 @@ task<void> carry_out_order(entity_state& state, command_batch& batch, const open
                       {"item", named->shown.name},
                       {"message", named->shown.message}});
   listing = {{std::move(named->shown)}};
-  call.reply_to.tell(result_with(listing));
+  posted.reply_to.tell(result_with(listing));
 }
 
 }  // namespace casty::detail

@@ -7,12 +7,12 @@
 
 namespace casty::detail {
 
-/// The `values` of the call are "list", "show", "retry" or "drop", and the name of a `work_item`.
-/// "show" may have "all" instead: see `entity_view`. The `reason` of its reply is an encoded
-/// `work_listing`: of all items, or of the changed one.
+/// The action of the `operator_task` is "list", "show", "retry" or "drop", and its item is the name
+/// of a `work_item`. "show" may have "all" instead: see `entity_view`. The `reason` of its reply is
+/// an encoded `work_listing`: of all items, or of the changed one.
 ///
 /// The entity is current, and its batch is closed.
 [[nodiscard]] task<void> carry_out_order(entity_state& state, command_batch& batch,
-                                         const open_call& call);
+                                         const open_task& posted);
 
 }  // namespace casty::detail

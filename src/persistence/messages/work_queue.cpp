@@ -17,6 +17,14 @@ constexpr std::int64_t turn_share = 4;  // a quarter
 constexpr duration work_turn_min = duration::milliseconds(10);
 constexpr unsigned steps_of_a_turn_max = 256;
 
+// Repeated attempts have the same key. No delivery has the number zero, which outcomes use.
+std::pair<delivery_number, std::string> key_in_queue(const entity_task& work) {
+  if (const auto* const delivery = std::get_if<delivery_task>(&work)) {
+    return {delivery->mark.number, delivery->mark.sender};
+  }
+  return {{}, std::get<outcome_task>(work).reminder_key};
+}
+
 }  // namespace
 
 duration work_queue::now() const noexcept { return system_of(actor_)->now(); }
@@ -26,29 +34,29 @@ duration work_queue::next_turn_at(duration time) const noexcept {
   return due_at_ + duration::nanoseconds(turn_share * (time - began_at_).count());
 }
 
-void work_queue::add(const call_ptr& call) {
-  if (call != nullptr && is_queued_work(call->content.kind)) {
-    const received_mark& mark = call->content.mark;
-    const auto [known, is_new] = deliveries_.insert_or_assign({mark.number, mark.sender}, call);
+void work_queue::add(const task_ptr& posted) {
+  if (posted != nullptr && posted->is_queued_work()) {
+    const auto [known, is_new] =
+        deliveries_.insert_or_assign(key_in_queue(posted->content), posted);
     if (is_new) {
       order_.push_back(known);
     }
     return;
   }
   wake_up& open = wake_up_ ? *wake_up_ : wake_up_.emplace(wake_up{});
-  if (call != nullptr) {
-    open.calls.push_back(call);
+  if (posted != nullptr) {
+    open.tasks.push_back(posted);
   }
 }
 
-bool work_queue::take(const call_ptr& call) {
+bool work_queue::take(const task_ptr& posted) {
   const duration time = now();
-  const bool is_turn = call != nullptr && call->content.kind == call_kind::turn;
+  const bool is_turn = posted != nullptr && posted->is<turn_task>();
   if (empty()) {
     due_at_ = std::max(due_at_, time);  // time without work gives no credit
   }
   if (!is_turn) {
-    add(call);
+    add(posted);
   }
   if (empty()) {
     return false;
@@ -80,14 +88,14 @@ bool work_queue::continues() const noexcept {
          (steps_ == 0 || time - began_at_ < work_turn_min || next_turn_at(time) <= time);
 }
 
-work_queue::call_ptr work_queue::begin_step() {
+work_queue::task_ptr work_queue::begin_step() {
   CASTY_CHECK(!empty() && order_.size() == deliveries_.size(), "each delivery waits once");
   ++steps_;
   prefers_wake_up_ = !prefers_wake_up_;
   if (order_.empty() || (wake_up_ && prefers_wake_up_)) {
     return nullptr;
   }
-  call_ptr first = std::move(deliveries_.extract(order_.front()).mapped());
+  task_ptr first = std::move(deliveries_.extract(order_.front()).mapped());
   order_.pop_front();
   return first;
 }
@@ -109,8 +117,8 @@ void work_queue::wait_behind_mailbox() {
 
 envelope* work_queue::make_turn() const {
   // Never destroyed: actors may still run after `main`.
-  static const auto* const turn = new open_call{.content = {.kind = call_kind::turn}};
-  return seal_call(self_of(actor_), commands_, call_ptr(call_ptr(), turn));
+  static const auto* const turn = new open_task{.content = turn_task{}};
+  return seal_task(self_of(actor_), commands_, task_ptr(task_ptr(), turn));
 }
 
 void work_queue::fail_all() noexcept {
@@ -119,7 +127,7 @@ void work_queue::fail_all() noexcept {
     each->fail(errc::unavailable);
   }
   if (const std::optional<wake_up> open = std::exchange(wake_up_, std::nullopt)) {
-    for (const call_ptr& each : open->calls) {
+    for (const task_ptr& each : open->tasks) {
       each->fail(errc::unavailable);
     }
   }

@@ -17,20 +17,20 @@
 namespace casty::detail {
 
 /// A backlog of deliveries or reminders can last for minutes, and callers wait for seconds. So
-/// these calls pass from the mailbox into this queue, which runs in **turns**. After a turn, the
+/// these tasks pass from the mailbox into this queue, which runs in **turns**. After a turn, the
 /// mailbox gets three times as long. Either side may use the time that the other does not need.
 ///
 /// Invariants:
-///  - While work waits, a `call_kind::turn` is in the mailbox, or a turn is running.
+///  - While work waits, a `turn_task` is in the mailbox, or a turn is running.
 ///  - A delivery waits once. Its copy takes its place. The outcome of a call counts as a delivery.
 ///
 /// @thread  The thread of the actor.
 class work_queue {
  public:
-  using call_ptr = std::shared_ptr<const open_call>;
+  using task_ptr = std::shared_ptr<const open_task>;
   /// It fires the reminders that were due at its beginning, and then reports.
   struct wake_up {
-    std::vector<call_ptr> calls = {};  // a timer has none
+    std::vector<task_ptr> tasks = {};  // a timer has none
     std::optional<wall_ms> began_at = {};
   };
 
@@ -44,29 +44,29 @@ class work_queue {
   /// Takes a delivery, a wake-up or a turn from the mailbox. Null is the wake-up of a timer.
   ///
   /// @returns  True if a turn begins now. It must end with `end_turn` or `fail_all`.
-  [[nodiscard]] bool take(const call_ptr& call);
+  [[nodiscard]] bool take(const task_ptr& posted);
   /// Lets a turn that is due follow this command.
   void command_begins();
 
   /// Whether the turn has time and work for another step.
   [[nodiscard]] bool continues() const noexcept;
   /// Returns the delivery for this step, or null if it belongs to `open_wake_up`.
-  [[nodiscard]] call_ptr begin_step();
+  [[nodiscard]] task_ptr begin_step();
   /// Null if there is none.
   [[nodiscard]] wake_up* open_wake_up() noexcept { return wake_up_ ? &*wake_up_ : nullptr; }
   void end_wake_up() noexcept { wake_up_.reset(); }
   /// Call it after the last write of the turn.
   void end_turn();
-  /// The senders and the wake list repeat their calls.
+  /// The senders and the wake list repeat their tasks.
   void fail_all() noexcept;
 
  private:
-  using delivery_table = std::map<std::pair<delivery_number, std::string>, call_ptr>;
+  using delivery_table = std::map<std::pair<delivery_number, std::string>, task_ptr>;
 
   [[nodiscard]] bool empty() const noexcept { return order_.empty() && !wake_up_; }
   [[nodiscard]] duration now() const noexcept;
   [[nodiscard]] duration next_turn_at(duration time) const noexcept;
-  void add(const call_ptr& call);
+  void add(const task_ptr& posted);
   void wait_behind_mailbox();
   [[nodiscard]] envelope* make_turn() const;
 

@@ -18,7 +18,7 @@
 #include "sharding/storage/journal_calls.hpp"
 #include "sharding/storage/shard_access.hpp"
 #include "sharding/storage/taken_by.hpp"
-#include "sharding/wake/call_parcel.hpp"
+#include "sharding/wake/task_parcel.hpp"
 #include "sharding/wake/wake_entries.hpp"
 #include "sharding/wake/wake_places.hpp"
 
@@ -128,8 +128,7 @@ class wake_list {
     if (!ended.reply || ended.reply->failure != errc{}) {
       end_failed(attempt, ended.reply);
     } else {
-      send_call(shard_actor_, attempt.sender,
-                {{detail::call_kind::receipt, {.number = attempt.delivery.number}}});
+      send_task(shard_actor_, attempt.sender, {detail::receipt_task{attempt.delivery.number}});
       entries_.hasten(attempt.sender, now() + detail::retry_pause_min);
       begin(courier_.end(attempt, courier::ending::applied));
     }
@@ -358,9 +357,8 @@ class wake_list {
 
   void wake(std::string entity, duration timeout) {
     pending<entity_work> report = ctx_.await<entity_work>([&](reply_to<entity_work> done) {
-      send_call(shard_actor_, entity,
-                {.content = {detail::call_kind::wake_up, {.number = {entries_.id()}}},
-                 .report_to = std::move(done)});
+      send_task(shard_actor_, entity,
+                {.content = detail::wake_up_task{entries_.id()}, .report_to = std::move(done)});
     });
     ctx_.pipe_to_self(std::move(report).within(timeout),
                       [recovery = recoveries_, timeout,
@@ -377,10 +375,10 @@ class wake_list {
     }
     detail::stored_delivery& delivery = attempt->delivery;
     const bool has_floor = log_.is_current() && delivery.number.list == entries_.id();
-    detail::call_content content{
+    detail::delivery_task content{
         .mark = {attempt->sender, delivery.number, has_floor ? entries_.floor() : wake_ticket()},
         .message = std::exchange(delivery.message, {delivery.message.name}),
-        .epoch = static_cast<std::uint64_t>(delivery.added_at)};
+        .added_at = delivery.added_at};
     const wall_ms tried_since = std::max(delivery.added_at, access().wakes().owned_since());
     const duration timeout =
         std::clamp(duration::milliseconds(now() - tried_since), first_silence, silence_max);
@@ -389,7 +387,7 @@ class wake_list {
       if (to.actor == nullptr) {
         detail::reply_access::fail(done, errc::unknown_type);
       } else {
-        send_call(to, delivery.id, {std::move(content), {}, std::move(done)});
+        send_task(to, delivery.id, {std::move(content), {}, std::move(done)});
       }
     });
     ctx_.pipe_to_self(std::move(receipt).within(timeout),

@@ -9,7 +9,7 @@
 #include "core/reject_if.hpp"
 #include "sharding/entity_places.hpp"
 #include "sharding/storage/type_storage.hpp"
-#include "sharding/wake/call_parcel.hpp"
+#include "sharding/wake/task_parcel.hpp"
 
 namespace casty::cluster {
 
@@ -59,8 +59,8 @@ void send_order(detail::system_services* system, const detail::actor_handle& sha
                 work_order order, unsigned attempts_left) {
   detail::ask_state* const block = detail::open_ask_for<detail::call_result>(system);
   auto asked = detail::ask_access::make<future<detail::call_result>>(block);
-  sharding::send_call(shard, order.id,
-                      {{.kind = detail::call_kind::order, .values = {order.action, order.item}},
+  sharding::send_task(shard, order.id,
+                      {detail::operator_task{order.action, order.item},
                        {},
                        detail::reply_access::make<detail::call_result>(block)});
   std::move(asked)

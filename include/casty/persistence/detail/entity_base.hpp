@@ -25,7 +25,7 @@ namespace detail {
 class entity_base;
 struct entity_core;
 struct entity_instance;
-struct open_call;
+struct open_task;
 
 /// The messages that casty adds to the protocol of an entity, in this order behind its commands.
 enum class own_message : std::uint8_t { recovery, end_of_batch, entity_call };
@@ -39,9 +39,9 @@ struct recovery {};
 /// An entity sends this message to itself, to write its batch of commands.
 struct end_of_batch {};
 
-/// A wake-up, a delivery, a receipt or an erasure: see entity_calls.hpp.
+/// A wake-up, a delivery, a receipt or an erasure: see serve_task.hpp.
 struct entity_call {
-  std::shared_ptr<const open_call> call;  // null: the timer of an actor without a wake list
+  std::shared_ptr<const open_task> call;  // null: the timer of an actor without a wake list
 };
 
 /// A handler of `behaviors::entity` has a hosted form: it leaves its events to the caller, cannot

@@ -1,35 +1,27 @@
-#include "sharding/wake/call_parcel.hpp"
+#include "sharding/wake/task_parcel.hpp"
 
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <exception>
 #include <memory>
-#include <span>
+#include <optional>
 #include <utility>
 
 #include "casty/sharding/entity_type.hpp"
-#include "cluster/services/record_text.hpp"
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/routing/mailbox_marker.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/shard_runner.hpp"
+#include "sharding/wake/task_codec.hpp"
 
 namespace casty::sharding {
 
 namespace {
 
-using detail::call_content;
-using detail::call_kind;
-
-bool is_for_any_node(call_kind kind) noexcept {
-  return detail::is_queued_work(kind) || kind == call_kind::erasure ||
-         kind == call_kind::publication || kind == call_kind::order;
-}
-
 // The reply follows when the entity has handled the messages, so a slow entity gets no more.
-// A failure in between, such as that of a write, fails the call, and so becomes a gap.
-void post_publication(const actor_handle& entity, const detail::open_call& call,
+// A failure in between, such as that of a write, fails the task, and so becomes a gap.
+void post_publication(const actor_handle& entity, const detail::open_task& posted,
                       const detail::message_sealer* sealers) {
   const auto first_count = std::make_shared<std::atomic<std::uint32_t>>(UINT32_MAX);
   const auto note_count = [first_count](std::uint32_t failures) {
@@ -38,10 +30,11 @@ void post_publication(const actor_handle& entity, const detail::open_call& call,
   detail::post_marker(entity, note_count);
   detail::call_result outcome;
   try {
-    detail::stored_message stored = call.content.message;
-    for (const std::string& each : call.content.values) {
+    const auto& publication = std::get<detail::publication_task>(posted.content);
+    detail::stored_message stored = publication.label;
+    for (const std::string& each : publication.values) {
       stored.bytes = each;
-      const auto [position, message] = detail::read_message(call.readers, stored);
+      const auto [position, message] = detail::read_message(posted.readers, stored);
       detail::envelope* const sealed =
           sealers[position](entity, static_cast<std::uint16_t>(position), message.get());
       if (sealed->operations->is_urgent) {  // it overtakes the first marker
@@ -54,7 +47,7 @@ void post_publication(const actor_handle& entity, const detail::open_call& call,
   } catch (...) {
     outcome = {errc::schema_mismatch, "decoding has thrown an unknown exception"};
   }
-  const auto reply = [first_count, to = call.reply_to, outcome](std::uint32_t failures) {
+  const auto reply = [first_count, to = posted.reply_to, outcome](std::uint32_t failures) {
     failures == *first_count ? to.tell(detail::call_result(outcome))
                              : detail::reply_access::fail(to, errc::persist_failed);
   };
@@ -63,56 +56,56 @@ void post_publication(const actor_handle& entity, const detail::open_call& call,
       entity, [entity, reply](std::uint32_t /*failures*/) { detail::post_marker(entity, reply); });
 }
 
-class call_parcel final : public shard_parcel {
+class task_parcel final : public shard_parcel {
  public:
-  call_parcel(shard_header route, std::string entity, detail::open_call&& call,
+  task_parcel(shard_header route, std::string entity, detail::open_task&& posted,
               const detail::message_sealer* sealers)
       : shard_parcel(route),
         entity_(std::move(entity)),
-        call_(std::make_shared<const detail::open_call>(std::move(call))),
+        task_(std::make_shared<detail::open_task>(std::move(posted))),
         sealers_(sealers) {
     is_repeated = true;
-    is_quiet = !detail::is_queued_work(call_->content.kind) && !is_publication();
+    is_quiet = !task_->is_queued_work() && !is_publication();
   }
 
   [[nodiscard]] const std::string& entity() const noexcept override { return entity_; }
   void deliver(const actor_handle& entity) override {
-    is_publication() ? post_publication(entity, *call_, sealers_)
-                     : detail::post_call(entity, std::move(call_));
+    is_publication() ? post_publication(entity, *task_, sealers_)
+                     : detail::post_task(entity, std::move(task_));
   }
   [[nodiscard]] std::size_t bytes() const noexcept override {
-    return sizeof(*call_) + detail::heap_bytes(call_->content);
+    return sizeof(*task_) + detail::heap_bytes(task_->content);
   }
   void send(const actor_handle& peer) override {
-    if (!is_for_any_node(call_->content.kind)) {
+    std::optional<std::string> content = detail::to_wire(std::move(task_->content));
+    if (!content) {
       return;
     }
-    std::string content = cluster::record_text(call_->content);
     detail::ref_access::make<detail::shard_control>(peer).tell(
-        detail::shard_call{header, std::move(entity_), std::move(content), call_->reply_to});
+        detail::shard_call{header, std::move(entity_), std::move(*content), task_->reply_to});
   }
   void drop(const actor_handle& shard, dead_letter_reason reason) override {
     const bool cannot_start =
         reason == dead_letter_reason::start_failed || reason == dead_letter_reason::unreadable;
-    if (cannot_start && call_->content.kind == call_kind::order) {
+    if (cannot_start && task_->is<detail::operator_task>()) {
       const std::string cause =
           detail::system_of(shard.actor)
               ->measures.stuck_work.find({detail::type_of_shard(shard) + '/' + entity_, ""});
       if (!cause.empty()) {
-        return call_->reply_to.tell(
+        return task_->reply_to.tell(
             {errc::start_failed, "the entity cannot start; its last failure was at " + cause});
       }
     }
-    call_->fail(cannot_start ? errc::start_failed : errc::unavailable);
+    task_->fail(cannot_start ? errc::start_failed : errc::unavailable);
   }
 
  private:
   [[nodiscard]] bool is_publication() const noexcept {
-    return call_->content.kind == call_kind::publication;
+    return task_->is<detail::publication_task>();
   }
 
   std::string entity_;
-  std::shared_ptr<const detail::open_call> call_;
+  std::shared_ptr<detail::open_task> task_;
   const detail::message_sealer* sealers_;
 };
 
@@ -124,40 +117,34 @@ std::string address_of_origin(const shard_runner& runner, std::uint64_t origin) 
 }
 
 // Another id would start a singleton for a second time.
-void route_call(shard_runner& runner, shard_header header, std::string entity,
-                detail::open_call&& call) {
+void route_task(shard_runner& runner, shard_header header, std::string entity,
+                detail::open_task&& posted) {
   if (runner.type().is_singleton && entity != runner.type().name) {
-    call.fail(errc::bad_argument);
+    posted.fail(errc::bad_argument);
     return;
   }
-  if (call.content.kind == call_kind::publication &&
-      !runner.admit_publication(call.content.mark.sender, call.content.epoch)) {
-    call.fail(errc::unavailable);
+  const auto* const publication = std::get_if<detail::publication_task>(&posted.content);
+  if (publication != nullptr &&
+      !runner.admit_publication(publication->data_shard, publication->epoch)) {
+    posted.fail(errc::unavailable);
     return;
   }
-  if (call.content.kind == call_kind::erasure) {
-    call.origin = address_of_origin(runner, header.origin);
+  if (auto* const erasure = std::get_if<detail::erasure_task>(&posted.content)) {
+    erasure->origin = address_of_origin(runner, header.origin);
   }
-  call.readers = runner.type().protocol.readers;
-  runner.logic().receive(std::make_unique<call_parcel>(header, std::move(entity), std::move(call),
+  posted.readers = runner.type().protocol.readers;
+  runner.logic().receive(std::make_unique<task_parcel>(header, std::move(entity), std::move(posted),
                                                        runner.type().protocol.sealers));
 }
 
-void receive_call(shard_runner& runner, detail::shard_call& call) {
-  call_content content;
-  try {
-    content = wire::detail::decode_with<call_content>(std::as_bytes(std::span(call.content)),
-                                                      wire::missing_fields::defaulted,
-                                                      wire::detail::origin::peer);
-  } catch (const error&) {
-    content.kind = call_kind::wake_up;
-  }
-  if (!is_for_any_node(content.kind)) {
-    detail::reply_access::fail(call.reply_to, errc::schema_mismatch);
+void receive_task(shard_runner& runner, detail::shard_call& posted) {
+  std::optional<detail::entity_task> content = detail::from_wire(posted.content);
+  if (!content) {
+    detail::reply_access::fail(posted.reply_to, errc::schema_mismatch);
     return;
   }
-  route_call(runner, call.header, std::move(call.entity),
-             {std::move(content), {}, std::move(call.reply_to)});
+  route_task(runner, posted.header, std::move(posted.entity),
+             {std::move(*content), {}, std::move(posted.reply_to)});
   runner.measure();
 }
 
@@ -169,11 +156,11 @@ bool shard_runner::admit_publication(const std::string& data_shard, std::uint64_
   return epoch == newest;
 }
 
-void send_call(const actor_handle& shard_actor, std::string entity, detail::open_call call) {
+void send_task(const actor_handle& shard_actor, std::string entity, detail::open_task posted) {
   tell(shard_actor, single_event([entity = std::move(entity),
-                                  call = std::move(call)](shard_runner& runner) mutable {
-         route_call(runner, detail::unaddressed(sender_kind::not_an_entity), std::move(entity),
-                    std::move(call));
+                                  posted = std::move(posted)](shard_runner& runner) mutable {
+         route_task(runner, detail::unaddressed(sender_kind::not_an_entity), std::move(entity),
+                    std::move(posted));
        }));
 }
 
@@ -182,9 +169,9 @@ void send_call(const actor_handle& shard_actor, std::string entity, detail::open
 namespace casty::detail {
 
 step handle_shard_call(cell* /*self*/, void* slot, envelope* message) {
-  auto& call = payload_of<shard_call>(message);
-  sharding::receive_call(*runner_slot::stored_in(slot), call);
-  call.~shard_call();
+  auto& posted = payload_of<shard_call>(message);
+  sharding::receive_task(*runner_slot::stored_in(slot), posted);
+  posted.~shard_call();
   return step::same;
 }
 

@@ -1,0 +1,64 @@
+/// @file
+/// `entity_task`: the work that casty itself sends to an entity, besides the user's commands.
+///
+/// These structs exist only in memory. sharding/wake/task_codec.hpp has their form between nodes.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "persistence/messages/message_format.hpp"
+
+namespace casty::detail {
+
+/// One attempt to deliver a message from the outbox of another entity.
+struct delivery_task {
+  received_mark mark = {};
+  stored_message message = {};
+  wall_ms added_at = 0;  // to the outbox; 0: unknown, because release 0.4 does not send it
+};
+
+/// The receiver has applied a delivery of this entity.
+struct receipt_task {
+  delivery_number number = {};
+};
+
+struct erasure_task {
+  std::uint64_t id = 0;     // random; an erasure with the same id only waits for the first
+  std::string origin = {};  // the address of the caller, which each shard actor looks up itself
+};
+
+/// The entity fires its due reminders, and reports its next work to its wake list.
+struct wake_up_task {
+  std::uint64_t list_id = 0;
+};
+
+/// Messages of one type from a topic.
+struct publication_task {
+  std::string data_shard = {};  // the sender
+  std::uint64_t epoch = 0;      // of the data shard
+  stored_message label = {};    // the type of all values; its bytes are not used
+  std::vector<std::string> values = {};
+};
+
+/// An order of `casty entity`: see work_orders.hpp.
+struct operator_task {
+  std::string action = {};
+  std::string item = {};
+};
+
+/// The `work_queue` of the entity may run a turn.
+struct turn_task {};
+
+/// The outcome of a call to an outside service.
+struct outcome_task {
+  std::string reminder_key = {};  // of the reminder that stores the open call
+  stored_message message = {};
+};
+
+using entity_task = std::variant<delivery_task, receipt_task, erasure_task, wake_up_task,
+                                 publication_task, operator_task, turn_task, outcome_task>;
+
+}  // namespace casty::detail
