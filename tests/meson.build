@@ -301,7 +301,7 @@ unit_tests = {
     'sharding/sharded_real_stack.cpp',
     'sharding/sharded_updates.cpp',
     'sharding/sharded.cpp',
-    'sharding/entity_options.cpp',
+    'sharding/spawn_rules.cpp',
     'sharding/entity_ref_own_operators.cpp',
     'sharding/entity_places.cpp',
     'sharding/failed_entities.cpp',
@@ -327,6 +327,7 @@ unit_tests = {
   'messages': [
     'persistence/messages/stored_trace.cpp',
     'sharding/wake/courier.cpp',
+    'sharding/wake/task_codec.cpp',
     'sharding/wake/wake_list.cpp',
     'sharding/wake/wake_list_faults.cpp',
   ],
@@ -350,6 +351,8 @@ unit_tests = {
     'persistence/messages/entity_view.cpp',
     'runtime/scheduler/network_worker.cpp',
     'sharding/hosting.cpp',
+    'sharding/type_settings.cpp',
+    'sharding/type_settings_precedence.cpp',
     'sharding/watching.cpp',
   ],
   'archive': [

@@ -20,8 +20,8 @@
 #include "runtime/system/own_actors.hpp"
 #include "sharding/client_shards.hpp"
 #include "sharding/entity_places.hpp"
-#include "sharding/shard_count.hpp"
 #include "sharding/shard_runner.hpp"
+#include "sharding/type_settings.hpp"
 
 namespace casty::detail {
 
@@ -149,10 +149,19 @@ replication::shard_hooks hooks_for(const shard_actors& shards) {
               }};
 }
 
-shard_actors open_region(clustered_actor_system& node, shard_type_options options, shard_type type,
-                         const sharding::entity_options::requested& entities,
-                         const sharding_options& stored) {
+}  // namespace
+
+shard_actors open_shards(clustered_actor_system& node, const shard_protocol& protocol,
+                         const entity_factory& make_entity,
+                         const sharding::type_settings& settings) {
+  shard_type_options options = settings.placement;
+  options.protocol = protocol.name;
   check_shard_type(options);
+  shard_type type{.protocol = protocol,
+                  .make_entity = make_entity,
+                  .passivate_after = settings.passivate_after,
+                  .remember_in = settings.remember_in,
+                  .is_singleton = settings.form == sharding::type_form::singleton};
   type.name = options.name;
   type.meter = std::make_shared<entity_meter>();
   type.meter->type = options.name;
@@ -161,9 +170,9 @@ shard_actors open_region(clustered_actor_system& node, shard_type_options option
     return shard_number(id, count);
   };
   type.may_move = options.pinned_to.empty();
-  type.entities = std::make_shared<const sharding::entity_options>(services_of(node)->config,
-                                                                   options.name, entities);
-  type.storage = std::make_shared<sharding::type_storage>(node, options, stored, type.meter);
+  type.entities =
+      std::make_shared<const sharding::spawn_rules>(services_of(node)->config, settings.spawn);
+  type.storage = std::make_shared<sharding::type_storage>(node, options, settings, type.meter);
   type.directory = &shards_of(node);
   const auto shards = std::make_shared<actors_and_storage>();
   shards->storage = type.storage;
@@ -191,8 +200,6 @@ shard_actors open_region(clustered_actor_system& node, shard_type_options option
   return shards;
 }
 
-}  // namespace
-
 // The type is in the path of the shard actor, "/user/accounts:70".
 std::string type_of_shard(const actor_handle& shard_actor) {
   const actor_path path = any_ref(shard_actor).path();
@@ -204,26 +211,7 @@ shard_actors open_shards(clustered_actor_system& node, std::string_view name,
                          const shard_protocol& protocol, const entity_factory& make_entity,
                          const sharding_options& options) {
   cluster_services_of(node).require_member("the spawn of entities");
-  // Distributed data has another default, and has applied the configuration itself.
-  const bool is_chosen = sharding::is_data_protocol(protocol.name) || options.hosted.is_hosted;
-  const std::uint32_t num_shards =
-      !is_chosen && options.num_shards == sharding_options().num_shards
-          ? sharding::configured_num_shards(node, std::string(name), options.num_shards,
-                                            options.journal)
-          : options.num_shards;
-  return open_region(node,
-                     {.name = std::string(name),
-                      .num_shards = num_shards,
-                      .protocol = std::string(protocol.name),
-                      .role = options.role,
-                      .strategy = options.strategy,
-                      .pinned_to = options.pinned_to},
-                     {.protocol = protocol,
-                      .make_entity = make_entity,
-                      .passivate_after = options.remember_in ? duration() : options.passivate_after,
-                      .remember_in = options.remember_in},
-                     {{options.mailbox, options.dispatcher}, options.supervision, options.threads},
-                     options);
+  return open_shards(node, protocol, make_entity, sharding::resolve(node, name, options));
 }
 
 actor_handle open_singleton(clustered_actor_system& node, std::string_view name,
@@ -231,13 +219,7 @@ actor_handle open_singleton(clustered_actor_system& node, std::string_view name,
                             const sharding_options& options) {
   cluster_services_of(node).require_member("the spawn of a singleton");
   const shard_actors shards =
-      open_region(node,
-                  {.name = std::string(name),
-                   .num_shards = 1,
-                   .protocol = std::string(protocol.name),
-                   .role = options.role},
-                  {.protocol = protocol, .make_entity = make_entity, .is_singleton = true},
-                  {.spawn = {options.mailbox, options.dispatcher}, .threads = 1}, options);
+      open_shards(node, protocol, make_entity, sharding::resolve_singleton(node, name, options));
   return shards->front();
 }
 
@@ -264,13 +246,7 @@ shard_actors open_client_shards(cluster_client& client, const std::string& name,
   if (open != nullptr) {
     return open->shards();
   }
-  return open_region(client,
-                     {.name = name,
-                      .num_shards = definition.num_shards,
-                      .protocol = definition.protocol,
-                      .pinned_to = definition.pinned_to},
-                     {.protocol = protocol}, {.spawn = {.dispatcher = dispatcher::shared}},
-                     {.replication = {.replicas = 0, .min_acks = 0}});
+  return open_shards(client, protocol, {}, sharding::resolve_for_client(client, name, definition));
 }
 
 void open_client_type(cluster_client& client, client_type_request request) {

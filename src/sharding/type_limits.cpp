@@ -1,13 +1,9 @@
 #include "sharding/type_limits.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <new>
 #include <utility>
 
-#include "casty/config/settings.hpp"
-#include "casty/sharding/sharded.hpp"
-#include "core/reject_if.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/limited_log.hpp"
@@ -33,48 +29,6 @@ std::string id_of_entity(detail::system_services& system, const detail::cell* en
 }
 
 }  // namespace
-
-chosen_limits choose_limits(const detail::system_services& system, const std::string& type,
-                            const sharding_options& code, bool is_singleton) {
-  const actor_settings configured_type =
-      system.config.get() == nullptr ? actor_settings() : settings_for(*system.config.get(), type);
-  const sharding_settings& file = configured_type.sharding;
-  const sharding_settings overload = code.hosted.is_hosted ? sharding_settings() : file;
-  const auto refuse_if = [&type](bool is_wrong, const char* option, const std::string& problem) {
-    reject_if(is_wrong, option + (" of '" + type + "' ") + problem);
-  };
-  const auto choose = [&](const char* option, std::uint32_t own,
-                          const std::optional<std::uint32_t>& configured, std::uint32_t built_in,
-                          std::uint32_t most = UINT32_MAX) {
-    refuse_if(own > most, option,
-              "is " + std::to_string(own) + "; allowed are up to " + std::to_string(most));
-    return own != 0 ? own : configured.value_or(built_in);
-  };
-  refuse_if(code.wait_max < duration(), "wait_max", "is negative; use 0 for no limit");
-  refuse_if(code.keep_keys_for < duration(), "keep_keys_for", "is negative");
-  refuse_if(code.running_max != 0 && code.remember_in, "running_max",
-            "would stop entities that remember_in keeps running; remove one option");
-  const detail::message_limits usual;
-  using seconds = std::chrono::duration<double>;
-  const duration configured_wait = seconds(overload.wait_max_seconds.value_or(0));
-  const duration configured_keep = file.keep_keys_for_seconds
-                                       ? duration(seconds(*file.keep_keys_for_seconds))
-                                       : usual.keep_keys_for;
-  return {.skips_late = code.skips_late || overload.skips_late.value_or(false),
-          .wait_max = code.wait_max != duration() ? code.wait_max : configured_wait,
-          .waking_max = choose("waking_max", code.waking_max, overload.waking_max, 0),
-          .running_max = is_singleton || code.remember_in
-                             ? 0
-                             : choose("running_max", code.running_max, overload.running_max, 0),
-          .messages = {choose("reminders_max", code.reminders_max, file.reminders_max,
-                              usual.reminders_max, 10'000),
-                       choose("deliveries_max", code.deliveries_max, file.deliveries_max,
-                              usual.deliveries_max, 1'000'000),
-                       choose("stored_bytes_max", code.stored_bytes_max, file.stored_bytes_max,
-                              usual.stored_bytes_max, 1U << 30U),
-                       choose("keys_max", code.keys_max, file.keys_max, usual.keys_max, 1'000'000),
-                       code.keep_keys_for != duration() ? code.keep_keys_for : configured_keep}};
-}
 
 type_limits::type_limits(detail::system_services* system, const chosen_limits& chosen,
                          std::uint32_t num_shards, std::shared_ptr<detail::entity_meter> meter)

@@ -17,10 +17,6 @@
 #include "sharding/late_asks.hpp"
 #include "sharding/parcel_queue.hpp"
 
-namespace casty {
-struct sharding_options;
-}  // namespace casty
-
 namespace casty::sharding {
 
 /// See `sharding_options`.
@@ -31,13 +27,6 @@ struct chosen_limits {
   std::uint32_t running_max = 0;
   detail::message_limits messages = {};
 };
-
-/// From the code, then from `[actors.TYPE]`, then from `[defaults]`.
-///
-/// @throws  `casty::error` with bad_argument.
-[[nodiscard]] chosen_limits choose_limits(const detail::system_services& system,
-                                          const std::string& type, const sharding_options& code,
-                                          bool is_singleton);
 
 /// The shards of a type share its journal and its workers, so they also share these limits.
 ///

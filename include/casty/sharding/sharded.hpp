@@ -26,8 +26,9 @@ namespace casty {
 
 namespace detail {
 
+// Has no effect. It remains because released structs keep their fields.
 struct hosting_marks {
-  bool is_hosted = false;  // the options of overload and `num_shards` include the configuration
+  bool is_hosted = false;
   bool has_default_prefix = false;
 };
 
