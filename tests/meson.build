@@ -335,6 +335,7 @@ unit_tests = {
     'persistence/messages/noted_attempt.cpp',
     'persistence/messages/work_orders.cpp',
     'persistence/messages/work_queue.cpp',
+    'sharding/admission.cpp',
     'sharding/hand_off_backlogs.cpp',
     'sharding/late_asks.cpp',
     'sharding/type_limits.cpp',
@@ -601,6 +602,7 @@ foreach name, listed : {
     'support/messages_races.cpp',
   ],
   'backlogs': [
+    'support/admission_scenarios.cpp',
     'support/backlog_bad_day.cpp',
     'support/backlog_program.cpp',
     'support/backlog_scenarios.cpp',
