@@ -82,6 +82,7 @@ public_headers = [
   'casty/persistence/detail/entity_kind.hpp',
   'casty/persistence/detail/entity_shell.hpp',
   'casty/persistence/detail/lost_fields_log.hpp',
+  'casty/persistence/detail/shared_read.hpp',
   'casty/persistence/detail/short_entity.hpp',
   'casty/persistence/detail/short_rules.hpp',
   'casty/persistence/detail/entity.hpp',

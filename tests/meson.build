@@ -50,6 +50,7 @@ unit_tests = {
     'core/detail/message_sets.cpp',
     'core/detail/returned_reply.cpp',
     'core/duration.cpp',
+    'core/errc_traits.cpp',
     'core/error.cpp',
     'core/field_numbers.cpp',
     'core/detail/dangling_views.cpp',
@@ -354,6 +355,8 @@ unit_tests = {
     'sharding/hosting.cpp',
     'sharding/type_settings.cpp',
     'sharding/type_settings_precedence.cpp',
+    'sharding/crash_suspicion.cpp',
+    'sharding/request_identity.cpp',
     'sharding/watching.cpp',
   ],
   'archive': [

@@ -1,5 +1,5 @@
 /// @file
-/// The pauses between the attempts of casty's own work, and the errors that no attempt can end.
+/// The pauses between the attempts of casty's own work.
 #pragma once
 
 #include <algorithm>
@@ -9,41 +9,6 @@
 #include "casty/core/error.hpp"
 
 namespace casty::detail {
-
-/// Whether an ask with this failure fails again until a program or its configuration changes.
-[[nodiscard]] constexpr bool is_lasting(errc failure) noexcept {
-  switch (failure) {
-    case errc::timeout:
-    case errc::no_reply:
-    case errc::dead_target:
-    case errc::would_block:
-    case errc::mailbox_full:
-    case errc::overloaded:
-    case errc::system_terminated:  // another node takes over
-    case errc::persist_failed:
-    case errc::conflict:
-    case errc::corrupt:  // another copy may be intact
-    case errc::full:
-    case errc::unavailable:
-      return false;
-    case errc::already_taken:
-    case errc::name_taken:
-    case errc::bad_name:
-    case errc::not_copyable:
-    case errc::bad_behavior:
-    case errc::not_restartable:
-    case errc::bad_argument:
-    case errc::schema_mismatch:
-    case errc::unknown_type:
-    case errc::too_large:
-    case errc::not_event_sourced:
-    case errc::start_failed:
-    case errc::handler_failed:
-    case errc::key_reused:
-      return true;
-  }
-  return false;  // the code of a later release
-}
 
 struct retry_pauses {
   duration first;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/errc_traits.hpp"
 #include "wire/json_scalars.hpp"
 
 namespace casty::http {
@@ -16,33 +17,31 @@ response response_of(const problem& found) {
   return {found.status, std::move(body)};
 }
 
-// See docs/errors.md. After `start_failed`, an earlier attempt may have been applied.
 problem problem_of_ask(errc failure) {
-  const std::string_view code = to_string(failure);
+  // The gateway also uses bad_argument for an unknown exception, whose effect it cannot tell.
+  const bool may_be_applied =
+      detail::traits_of(failure).may_be_applied || failure == errc::bad_argument;
+  const auto make = [&](unsigned status, const char* text) {
+    return problem{status, to_string(failure), text, may_be_applied};
+  };
   switch (failure) {
     case errc::key_reused:
-      return {422, code, "the Idempotency-Key was used for another request"};
+      return make(422, "the Idempotency-Key was used for another request");
     case errc::overloaded:
     case errc::mailbox_full:
     case errc::full:
-      return {503, code, "the entity cannot take the request now; repeat it later"};
+      return make(503, "the entity cannot take the request now; repeat it later");
     case errc::unavailable:
     case errc::dead_target:
     case errc::persist_failed:
     case errc::system_terminated:
-      return {503, code, "the outcome is unknown; repeat the request with its Idempotency-Key",
-              true};
+      return make(503, "the outcome is unknown; repeat the request with its Idempotency-Key");
     case errc::start_failed:
-      return {503, code, "the entity cannot start; casty entity --show has the reason", true};
+      return make(503, "the entity cannot start; casty entity --show has the reason");
     case errc::timeout:
-      return {504, code, "the outcome is unknown; repeat the request with its Idempotency-Key",
-              true};
-    case errc::handler_failed:
-    case errc::not_event_sourced:
-    case errc::unknown_type:
-      return {500, code, "the request has failed; the log of the gateway has the reason"};
+      return make(504, "the outcome is unknown; repeat the request with its Idempotency-Key");
     default:
-      return {500, code, "the request has failed; the log of the gateway has the reason", true};
+      return make(500, "the request has failed; the log of the gateway has the reason");
   }
 }
 

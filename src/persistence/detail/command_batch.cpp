@@ -13,6 +13,7 @@
 #include "core/check.hpp"
 #include "core/error_detail.hpp"
 #include "persistence/current_failure.hpp"
+#include "persistence/detail/number_refusal.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/messaging/limited_log.hpp"
@@ -85,13 +86,14 @@ class command_batch::handler_call {
     try {
       if (begin(message, handler)) {
         made_->next = handler.plain(state_->entity(), message, made_->records);
-        if (!handler.short_form_of.empty()) {
+        if (handler.form != handler_form::older) {
           apply_events();
         }
       }
       end();
     } catch (...) {
-      handler.short_form_of.empty() || stored_ != nullptr ? fail() : fail_alone(message, handler);
+      const bool fails_alone = handler.form != handler_form::older && stored_ == nullptr;
+      fails_alone ? fail_alone(message, handler) : fail();
     }
   }
 
@@ -100,7 +102,11 @@ class command_batch::handler_call {
   // False for a repeated request, and for a message from a subscription that an erasure ends.
   [[nodiscard, gnu::always_inline]] bool begin(void* message, const command_handler& handler) {
     deferred_.emplace(state_->log().actor());
-    if (request_.has_id()) {
+    if (request_.has_id() && handler.form == handler_form::hosted_read) {
+      if (state_->settle_read(request_, message)) {
+        return false;
+      }
+    } else if (request_.has_id()) {
       if (state_->settle(request_, message)) {
         return false;
       }
@@ -114,7 +120,7 @@ class command_batch::handler_call {
       batch_->may_draft_ = made_;
     }
     publish_draft(made_->draft);
-    if (handler.ask_of != nullptr && handler.short_form_of.empty()) {
+    if (handler.ask_of != nullptr && handler.form == handler_form::older) {
       gate_.close(handler.ask_of(message));
     }
     return true;
@@ -178,8 +184,7 @@ class command_batch::handler_call {
     }
   }
 
-  // Like `fail`, but the actor continues, and the asker learns why. A sender of `exactly_once`
-  // would take a conflict for the refusal of its number.
+  // Like `fail`, but the actor continues, and the asker learns why.
   [[gnu::noinline]] void fail_alone(const void* message, const command_handler& handler) {
     made_->has_failed = true;
     publish_draft(nullptr);
@@ -187,8 +192,7 @@ class command_batch::handler_call {
     try {
       throw;
     } catch (const command_refused& refused) {
-      failure = {refused.code() == errc::conflict ? errc::handler_failed : refused.code(),
-                 std::string(detail_of(refused))};
+      failure = {encode_command_failure(refused.code()), std::string(detail_of(refused))};
     } catch (...) {
       failure = {errc::handler_failed, current_failure().detail};
     }

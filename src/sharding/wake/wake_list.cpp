@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "casty/persistence/events.hpp"
+#include "core/errc_traits.hpp"
 #include "core/retry_schedule.hpp"
 #include "persistence/current_failure.hpp"
 #include "persistence/log/entity_log.hpp"
@@ -398,7 +399,7 @@ class wake_list {
 
   // A receiver that has replied has also published its failure.
   void end_failed(const courier::attempt& attempt, const result<detail::call_result>& reply) {
-    const bool is_poison = reply || detail::is_lasting(reply.error());
+    const bool is_poison = reply || detail::traits_of(reply.error()).is_lasting;
     stored_message_failed failed{attempt.delivery.type + '/' + attempt.delivery.id,
                                  attempt.delivery.message.name,
                                  reply ? reply->reason : std::string(to_string(reply.error()))};

@@ -87,6 +87,19 @@ TEST_CASE("persistence/detail/key_records: a key has 1 to 255 bytes, of any valu
   CHECK(t.kit.ask<Book>(longest, Order{.cents = 1}).value().value() == 1);
 }
 
+TEST_CASE("persistence/detail/key_records: a read stores no key, and needs no space for one") {
+  till_kit t;
+  t.host({.keys_max = 1});
+  const auto read = [&](const char* key) { return t.kit.ask<Sum>(tills["a"].once_for(key), 1); };
+
+  CHECK(read("read").value() == 0);
+  CHECK(t.records().empty());
+  CHECK(t.book_once("write", {.cents = 5}).has_value());
+
+  CHECK(read("read").value() == 5);
+  CHECK(fails_with(read("write"), errc::key_reused));
+}
+
 TEST_CASE("persistence/detail/key_records: a handler that throws stores no key") {
   till_kit t;
   t.host();
