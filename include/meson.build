@@ -228,6 +228,7 @@ if libcrypto.found() and libssl.found()
     'casty/replication/options.hpp',
     'casty/sharding/detail/entity_ask.hpp',
     'casty/sharding/detail/heap_bytes.hpp',
+    'casty/sharding/detail/hosted_ask.hpp',
     'casty/sharding/detail/message_parcel.hpp',
     'casty/sharding/detail/delivery_codec.hpp',
   'casty/sharding/detail/repeated_request.hpp',

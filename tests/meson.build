@@ -353,6 +353,7 @@ unit_tests = {
     'persistence/messages/entity_view.cpp',
     'runtime/scheduler/network_worker.cpp',
     'sharding/hosting.cpp',
+    'sharding/detail/hosted_ask.cpp',
     'sharding/type_settings.cpp',
     'sharding/type_settings_precedence.cpp',
     'sharding/crash_suspicion.cpp',

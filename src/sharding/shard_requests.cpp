@@ -251,6 +251,9 @@ void shard_requests::tick(std::uint64_t epoch) {
       each.ticks_left = 0;
       return;
     }
+    if (each.ticks_left == 1) {
+      each.ticks_left = ticks_until(each.request->extend_deadline());
+    }
     if (--each.ticks_left == 0) {
       each.request->fail(errc::timeout);
     }
