@@ -226,7 +226,8 @@ actor_handle open_singleton(clustered_actor_system& node, std::string_view name,
 
 actor_handle spawn_forwarder(clustered_actor_system& node, std::string_view name,
                              behavior_base&& forwarder) {
-  const actor_handle made = spawn_own(services_of(node), std::move(forwarder));
+  const actor_handle made =
+      spawn_own(services_of(node), std::move(forwarder), {}, {.home = own_home::beside_network});
   static_cast<shard_region&>(*shards_of(node).find(name)).places().describe(made, 0, "singleton ");
   return made;
 }

@@ -91,7 +91,8 @@ class gate {
     const detail::actor_handle actor = detail::spawn_own_child(
         detail::ref_access::get(ctx_.self()).actor,
         journal_keeper({settings_.type, settings_.services, weak, is_checked, is_watched, report,
-                        settings_.guard, refusal, is_accepted && is_pinned_file(store)}));
+                        settings_.guard, refusal, is_accepted && is_pinned_file(store)}),
+        {}, {.home = detail::own_home::beside_network});
     const known_keeper added{weak, number, detail::ref_access::make<keeper_messages>(actor)};
     return keepers_.emplace(&*store, added).first->second;
   }
@@ -169,7 +170,8 @@ detail::actor_handle spawn_gate(actor_system& system, gate_settings settings) {
         taken_by<closure_changed>(state), taken_by<keeper_changed>(state));
   };
   return detail::spawn_own(detail::services_of(system),
-                           behaviors::setup<gate_messages>(std::move(start)));
+                           behaviors::setup<gate_messages>(std::move(start)), {},
+                           {.home = detail::own_home::beside_network});
 }
 
 void publish_closure(const detail::actor_handle& gate, std::string reason) {

@@ -169,7 +169,8 @@ detail::actor_handle spawn_status_reader(actor_system& system, std::shared_ptr<t
         [reader](context& /*ctx*/, status_due /*due*/) { return reader->review(); });
   };
   return detail::spawn_own(detail::services_of(system),
-                           behaviors::setup<status_messages>(std::move(start)));
+                           behaviors::setup<status_messages>(std::move(start)), {},
+                           {.home = detail::own_home::beside_network});
 }
 
 }  // namespace casty::sharding
