@@ -90,7 +90,12 @@ void shard_requests::begin_waiting(std::uint64_t epoch) {
     for (; !refused_.empty(); refused_.erase(std::prev(refused_.end()))) {
       waiting_.push_front(std::move(refused_.rbegin()->second));
     }
-    std::ranges::stable_partition(waiting_, is_urgent_request);
+    // With clang, `stable_partition` of libstdc++ 12 gives a deprecation warning.
+    decltype(waiting_) ordinary;
+    for (auto& each : std::exchange(waiting_, {})) {
+      (is_urgent_request(each) ? waiting_ : ordinary).push_back(std::move(each));
+    }
+    std::ranges::move(ordinary, std::back_inserter(waiting_));
     is_new_session_ = true;
   }
   while (!waiting_.empty() && epoch != 0 &&
