@@ -30,9 +30,10 @@ values values_of(const casty::sharding::shard_type& type) {
   const auto& layout = type.storage->layout();
   const auto& supervision = type.entities->supervision();
   const auto entity = type.entities->of_entity("a", false);
-  const auto rules = layout.has_streams()
-                         ? type.storage->services().copies.view_of(type.name)->rules
-                         : casty::cluster::replication_rules();
+  static const casty::cluster::replication_rules unreplicated;
+  const auto view =
+      layout.has_streams() ? type.storage->services().copies.view_of(type.name) : nullptr;
+  const auto& rules = view != nullptr ? view->rules : unreplicated;
   return {{"num_shards", layout.num_shards},
           {"prefix_bytes", layout.name_prefix ? std::ssize(*layout.name_prefix) : none},
           {"checks_prefix", type.storage->checks_prefix_in_streams()},
