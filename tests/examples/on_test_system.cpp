@@ -143,7 +143,8 @@ TEST_CASE("examples: those whose output timing does not decide print it under ev
       {&mailbox_example::run,
        "dead letter: Print, overflow\ndead letter: Print, overflow\ntry_tell: 1\n1\n2\n"
        "dead letter: Print, overflow\ndead letter: Print, overflow\ntry_tell: 1\n3\n4\n"
-       "dead letter: Print, overflow\ntry_tell: 0\n1\n2\n10\n11\n12\n13\n14\n"},
+       "dead letter: Print, overflow\ntry_tell: 0\n1\n2\n10\n11\n12\n13\n14\n"
+       "idle\nprinting 1\ndead letter: Print, unhandled\nprinting 2\n"},
       {&scheduling_example::run, "reports: 3\nwoken: 3\ntwo are not three: timeout\n"},
       {&routers_example::run,
        "cat by 0\ndog by 1\nowl by 2\nfox by 0\nthe same: yes\n0 for resizing\n"
