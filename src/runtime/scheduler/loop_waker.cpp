@@ -32,7 +32,7 @@ bool loop_waker::request_run(std::unique_lock<std::mutex>& lock) noexcept {
   const bool is_retry = std::exchange(retry_at_, 0) != 0;
   is_requested_ = true;
   lock.unlock();
-  system_services& system = worker::current()->system;
+  const system_services& system = worker::current()->system;
   bool has_thrown = false;
   try {
     if (called == nullptr) {
