@@ -163,7 +163,7 @@ TEST_CASE(
   const blocked_worker blocked(node);
 
   const auto result = std::make_shared<std::promise<void>>();
-  std::future<void> first_reply = result->get_future();
+  const std::future<void> first_reply = result->get_future();
   for (int id = 0; id < 40; ++id) {
     node.ask<observed::Deposit>(accounts[std::to_string(id)].exactly_once(), 1)
         .then([result, &is_stored](const auto& balance) {
