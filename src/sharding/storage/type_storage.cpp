@@ -30,7 +30,6 @@ type_storage::type_storage(clustered_actor_system& node, detail::shard_type_opti
               .name_prefix = settings.name_prefix,
               .descendant_separator = settings.descendant_separator},
       checks_prefix_(settings.checks_prefix),
-      form_(settings.form),
       lacks_events_(settings.expects_events),
       warns_of_idle_stop_(settings.warns_of_idle_stop),
       tokens_(type.num_shards) {

@@ -55,7 +55,6 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   void stop() const;
 
   [[nodiscard]] clustered_actor_system& node() const noexcept { return *node_; }
-  [[nodiscard]] type_form form() const noexcept { return form_; }
   [[nodiscard]] type_projections& projections() const noexcept { return *running_projections_; }
   [[nodiscard]] shard_storage& shards() const noexcept { return *shards_; }
   [[nodiscard]] type_limits& limits() const noexcept { return *limits_; }
@@ -120,7 +119,6 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   std::optional<journal> journal_;  // of the options
   storage_layout layout_;
   bool checks_prefix_;
-  type_form form_;
   std::unique_ptr<type_limits> limits_;
   std::atomic<bool> has_other_journal_ = false;
   std::atomic<bool> has_stray_descendants_ = false;
