@@ -216,6 +216,24 @@ TEST_CASE_FIXTURE(Gui, "runtime/local_worker: a spawn refuses a worker that it c
   CHECK(error_of([&] { other.spawn(view(), {}, {.on = &gui}); }) == errc::bad_argument);
 }
 
+TEST_CASE("runtime/local_worker: the option budget limits each posted run") {
+  event_loop loop;
+  int count = 0;
+  casty::actor_system system(quiet());
+  const casty::local_worker gui(system, {.wake = loop.options().wake, .budget = 0ms});
+  const auto actor = system.spawn(view(), "view", {.on = &gui});
+  for (int sent = 0; sent < 20; ++sent) {
+    actor.tell(counting(count));
+  }
+
+  int before = 0;
+  loop.run_until([&] {
+    CHECK(count - before <= 1);
+    before = count;
+    return count == 20;
+  });
+}
+
 TEST_CASE("runtime/local_worker: the log reports a worker that no loop runs") {
   std::promise<std::string> warning;
   const auto keep = [&warning](const casty::log_line& entry) {
