@@ -4,6 +4,8 @@
 #include <cmath>
 #include <optional>
 
+#include "runtime/state/own_messages.hpp"
+
 namespace casty::observe {
 
 namespace {

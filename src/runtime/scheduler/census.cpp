@@ -7,6 +7,7 @@
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/scheduler/migration.hpp"
+#include "runtime/services/measures.hpp"
 #include "runtime/state/mailbox_front.hpp"
 
 namespace casty::detail {
