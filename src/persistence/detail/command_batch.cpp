@@ -102,12 +102,9 @@ class command_batch::handler_call {
   // False for a repeated request, and for a message from a subscription that an erasure ends.
   [[nodiscard, gnu::always_inline]] bool begin(void* message, const command_handler& handler) {
     deferred_.emplace(state_->log().actor());
-    if (request_.has_id() && handler.form == handler_form::hosted_read) {
-      if (state_->settle_read(request_, message)) {
-        return false;
-      }
-    } else if (request_.has_id()) {
-      if (state_->settle(request_, message)) {
+    if (request_.has_id()) {
+      budget_ = handler.form == handler_form::hosted_read ? key_budget::reads : key_budget::writes;
+      if (state_->settle(request_, message, budget_)) {
         return false;
       }
       asked_.emplace(request_.operations().ask_of(message));
@@ -136,7 +133,7 @@ class command_batch::handler_call {
     // A key is also stored for a refusal, which could otherwise succeed when it is repeated.
     if (asked_ && deferred_ &&
         (made.needs_commit() || (request_.has_key() && deferred_->holds(asked_->get())))) {
-      made.records.push_back(state_->record(request_, asked_->get(), *deferred_));
+      made.records.push_back(state_->record(request_, asked_->get(), *deferred_, budget_));
     }
     std::size_t bytes = made.draft == nullptr ? 0 : made.draft->bytes();
     for (const stored_value& each : made.records) {
@@ -238,6 +235,7 @@ class command_batch::handler_call {
   std::optional<deferred_replies> deferred_;
   std::optional<ask_reference> asked_;
   reply_gate gate_;
+  key_budget budget_ = key_budget::writes;
 };
 
 command_batch::command_batch(entity_state& state, std::uint32_t commands_max)

@@ -154,18 +154,12 @@ key_records& entity_state::live_keys() {
   return *keys_;
 }
 
-bool entity_state::settle(const request_scope& request, const void* message) {
+bool entity_state::settle(const request_scope& request, const void* message, key_budget budget) {
   if (request.has_key()) {
-    return live_keys().settle(request, message, limits());
+    return live_keys().settle(request, message, budget, limits());
   }
   return requests_.settle(request, message, *fencing_token_of(log_.actor()),
                           log_.admitted().floors);
-}
-
-bool entity_state::settle_read(const request_scope& request, const void* message) {
-  const bool has_new_key =
-      request.has_key() && (keys_ == nullptr || !live_keys().contains(request.key()));
-  return !has_new_key && settle(request, message);
 }
 
 void entity_state::apply_new(const std::vector<stored_value>& events) {
@@ -178,7 +172,7 @@ void entity_state::apply_new(const std::vector<stored_value>& events) {
 }
 
 stored_value entity_state::record(const request_scope& request, ask_state* asked,
-                                  const deferred_replies& replies) {
+                                  const deferred_replies& replies, key_budget budget) {
   request_records::reply given;
   if (replies.holds(asked)) {
     given = request.operations().reply_in(asked);
@@ -186,9 +180,10 @@ stored_value entity_state::record(const request_scope& request, ask_state* asked
   if (!request.has_key()) {
     return requests_.add(request.id(), std::move(given));
   }
-  const bool was_half_full = keys_->is_half_full(limits());
-  stored_value made = keys_->add(request, std::move(given), whole_ms(wall_time_of(log_.actor())));
-  if (!was_half_full && keys_->is_half_full(limits())) {
+  const bool was_half_full = keys_->is_half_full(budget, limits());
+  stored_value made =
+      keys_->add(request, std::move(given), budget, whole_ms(wall_time_of(log_.actor())));
+  if (!was_half_full && keys_->is_half_full(budget, limits())) {
     system_services& system = *system_of(log_.actor());
     log_limited(system, system.measures.refusal_log, log_level::warning,
                 "an entity has half of the keys that it can keep; raise keys_max, or lower "

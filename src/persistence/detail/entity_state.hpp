@@ -61,9 +61,7 @@ class entity_state {
 
   // A command.
   /// Replies to a request that was applied before. False for a new request.
-  [[nodiscard]] bool settle(const request_scope& request, const void* message);
-  /// The same for a handler that can only read. It stores no key, so it needs no space for one.
-  [[nodiscard]] bool settle_read(const request_scope& request, const void* message);
+  [[nodiscard]] bool settle(const request_scope& request, const void* message, key_budget budget);
   /// An event handler that throws leaves the state incomplete, and `end_change` is not reached.
   void begin_change() noexcept { is_changing_ = true; }
   void end_change() noexcept { is_changing_ = false; }
@@ -71,7 +69,7 @@ class entity_state {
   void apply_new(const std::vector<stored_value>& events);
   /// Returns the record of a request, with its reply if that is among `replies`.
   [[nodiscard]] stored_value record(const request_scope& request, ask_state* asked,
-                                    const deferred_replies& replies);
+                                    const deferred_replies& replies, key_budget budget);
   void add_watcher(const actor_ref<entity_changed>& watcher);
   /// See `detail::shared_reply`.
   [[nodiscard]] std::shared_ptr<const void>* shared_reply(const shared_read& read);

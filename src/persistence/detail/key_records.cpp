@@ -32,7 +32,14 @@ namespace {
 constexpr std::size_t key_overhead_bytes = 128;
 constexpr std::size_t keys_record_bytes = std::size_t{1} << 20U;
 
-stored_key as_stored(const auto& key, const auto& known) {
+// The key of a read follows a marker with the same hash and this `schema`; real ones are odd or 0.
+// Release 0.5 reads the marker as a key, and then replaces it with the real entry.
+constexpr std::uint64_t read_marker_schema = 2;
+
+void append_stored_key(keys_record& record, const auto& key, const auto& known) {
+  if (known.budget == key_budget::reads) {
+    record.keys.push_back({key.first, key.second, known.time, {}, read_marker_schema});
+  }
   stored_key stored{key.first, key.second, known.time, {}, known.schema, known.fields};
   if (known.message) {
     stored.message = known.message->label().name;
@@ -40,7 +47,7 @@ stored_key as_stored(const auto& key, const auto& known) {
   if (known.reply) {
     stored.reply = stored_message_of(known.reply->type.label(), known.reply->bytes);
   }
-  return stored;
+  record.keys.push_back(std::move(stored));
 }
 
 void refuse_key(const request_scope& request, const void* message, errc failure,
@@ -62,17 +69,30 @@ std::size_t key_records::entry::bytes() const noexcept {
   return key_overhead_bytes + (reply ? reply->bytes.size() : 0);
 }
 
+void key_records::charge(const entry& added) noexcept {
+  ++usage_of(added.budget).keys;
+  usage_of(added.budget).bytes += added.bytes();
+}
+
+void key_records::refund(const entry& removed) noexcept {
+  --usage_of(removed.budget).keys;
+  usage_of(removed.budget).bytes -= removed.bytes();
+}
+
 // Fields are compared only between equal schemas, so that a message can gain a field.
-bool key_records::settle(const request_scope& request, const void* message,
+bool key_records::settle(const request_scope& request, const void* message, key_budget budget,
                          const message_limits& limits) {
   const request_key& key = request.key();
   const auto found = entries_.find({key.high, key.low});
   if (found == entries_.end()) {
-    if (size() < limits.keys_max && bytes_ < bytes_max) {
+    const usage& used = usage_of(budget);
+    if (used.keys < limits.keys_max && used.bytes < bytes_max) {
       return false;
     }
     refuse_key(request, message, errc::full,
-               "the entity has " + std::to_string(size()) + " keys with " + std::to_string(bytes_) +
+               "the entity has " + std::to_string(used.keys) +
+                   (budget == key_budget::reads ? " keys of reads with " : " keys with ") +
+                   std::to_string(used.bytes) +
                    " bytes; the limits are keys_max and 64 MiB; see keep_keys_for");
     return true;
   }
@@ -89,11 +109,17 @@ bool key_records::settle(const request_scope& request, const void* message,
 }
 
 stored_value key_records::add(const request_scope& request, request_records::reply given,
-                              wall_ms now) {
+                              key_budget budget, wall_ms now) {
   const key_hash key(request.key().high, request.key().low);
-  entry added{now, type_named(request.operations().name), request.key().schema,
-              request.key().fields, std::move(given)};
-  stored_value record = stored_value::of(keys_record{{as_stored(key, added)}});
+  entry added{now,
+              type_named(request.operations().name),
+              request.key().schema,
+              request.key().fields,
+              std::move(given),
+              budget};
+  keys_record content;
+  append_stored_key(content, key, added);
+  stored_value record = stored_value::of(content);
   insert(key, std::move(added));
   return record;
 }
@@ -104,7 +130,10 @@ void key_records::insert(const key_hash& key, entry added) {
   if (is_new || place->second.time != added.time) {
     order_.emplace_back(added.time, key);
   }
-  bytes_ = bytes_ + added.bytes() - (is_new ? 0 : place->second.bytes());
+  if (!is_new) {
+    refund(place->second);
+  }
+  charge(added);
   place->second = std::move(added);
 }
 
@@ -114,8 +143,14 @@ bool key_records::is_record(const stored_value& stored) {
 
 void key_records::restore(const stored_value& record) {
   const auto read = wire::decode_stored<keys_record>(record.type.label(), record.bytes);
+  key_budget next_budget = key_budget::writes;
   for (const stored_key& each : read.keys) {
+    if (each.schema == read_marker_schema) {
+      next_budget = key_budget::reads;
+      continue;
+    }
     entry found{each.time, std::nullopt, each.schema, each.fields, {}};
+    found.budget = std::exchange(next_budget, key_budget::writes);
     if (!each.message.empty()) {
       found.message = type_named(each.message);
     }
@@ -143,7 +178,7 @@ std::vector<stored_value> key_records::stored() const {
       records.push_back(stored_value::of(std::exchange(part, {})));
       part_bytes = 0;
     }
-    part.keys.push_back(as_stored(key, known));
+    append_stored_key(part, key, known);
     part_bytes += bytes;
   }
   if (!part.keys.empty()) {
@@ -156,19 +191,21 @@ void key_records::drop_before(wall_ms time) {
   for (; !order_.empty() && order_.front().first < time; order_.pop_front()) {
     const auto found = entries_.find(order_.front().second);
     if (found != entries_.end() && found->second.time == order_.front().first) {
-      bytes_ -= found->second.bytes();
+      refund(found->second);
       entries_.erase(found);
     }
   }
-  CASTY_CHECK(entries_.size() <= order_.size() && entries_.empty() == (bytes_ == 0),
-              "each key has a place in the order, and counts as bytes");
+  CASTY_CHECK(entries_.size() <= order_.size() && entries_.size() == writes_.keys + reads_.keys &&
+                  entries_.empty() == (writes_.bytes + reads_.bytes == 0),
+              "each key has a place in the order, and counts toward one budget");
 }
 
 void key_records::erase() noexcept {
   for (auto& [key, each] : entries_) {
-    each = {each.time, std::nullopt, 0, 0, {}};
+    refund(each);
+    each = {each.time, std::nullopt, 0, 0, {}, each.budget};
+    charge(each);
   }
-  bytes_ = entries_.size() * key_overhead_bytes;
 }
 
 }  // namespace casty::detail

@@ -87,17 +87,42 @@ TEST_CASE("persistence/detail/key_records: a key has 1 to 255 bytes, of any valu
   CHECK(t.kit.ask<Book>(longest, Order{.cents = 1}).value().value() == 1);
 }
 
-TEST_CASE("persistence/detail/key_records: a read stores no key, and needs no space for one") {
+TEST_CASE("persistence/detail/key_records: a handler without the context runs once for a key") {
   till_kit t;
-  t.host({.keys_max = 1});
-  const auto read = [&](const char* key) { return t.kit.ask<Sum>(tills["a"].once_for(key), 1); };
-
-  CHECK(read("read").value() == 0);
-  CHECK(t.records().empty());
+  t.host();
+  CHECK(t.kit.ask<Sum>(tills["a"].once_for("read"), 1).value() == 0);
   CHECK(t.book_once("write", {.cents = 5}).has_value());
 
-  CHECK(read("read").value() == 5);
-  CHECK(fails_with(read("write"), errc::key_reused));
+  t.restart();
+
+  CHECK(t.kit.ask<Sum>(tills["a"].once_for("read"), 1).value() == 0);
+  CHECK(fails_with(t.kit.ask<Sum>(tills["a"].once_for("read"), 2), errc::key_reused));
+  CHECK(fails_with(t.kit.ask<Sum>(tills["a"].once_for("write"), 1), errc::key_reused));
+  CHECK(fails_with(t.book_once("read", {}), errc::key_reused));
+  CHECK(t.world.sums == 1);
+}
+
+TEST_CASE("persistence/detail/key_records: reads and writes have separate budgets of keys") {
+  const casty::entity_options options{.keep_keys_for = 1h, .keys_max = 2};
+  till_kit t;
+  t.host(options);
+  const auto read = [&](const char* key) { return t.kit.ask<Sum>(tills["a"].once_for(key), 1); };
+  CHECK(read("read 1").has_value());
+  CHECK(t.book_once("write 1", {.cents = 1}).has_value());
+  CHECK(read("read 2").has_value());
+
+  SUBCASE("in the same incarnation") {}
+  SUBCASE("after a restart") { t.restart(options); }
+  SUBCASE("after an erasure has stored the keys again") {
+    CHECK(t.kit.system().erase(tills["a"]).get());
+    t.restart(options);
+  }
+
+  CHECK(fails_with(read("read 3"), errc::full, "keys of reads"));
+  CHECK(t.book_once("write 2", {.cents = 1}).has_value());
+  CHECK(fails_with(t.book_once("write 3", {.cents = 1}), errc::full));
+  t.kit.advance(61min);
+  CHECK(read("read 3").has_value());
 }
 
 TEST_CASE("persistence/detail/key_records: a handler that throws stores no key") {
