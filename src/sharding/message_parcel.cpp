@@ -6,7 +6,9 @@
 #include <utility>
 #include <variant>
 
+#include "runtime/messaging/identified_requests.hpp"
 #include "sharding/request_identity.hpp"
+#include "sharding/watcher_asks.hpp"
 
 namespace casty::detail {
 
@@ -75,7 +77,8 @@ void message_parcel::drop(const actor_handle& shard, dead_letter_reason reason) 
 identified_request message_parcel::identity() const noexcept {
   const request_identity found = type_.request == nullptr ? request_identity() : identity_of(*this);
   if (const auto* const id = std::get_if<request_id>(&found)) {
-    return {.id = *id, .operations = type_.request, .ask = ask()};
+    const request_key mark = header.sender == watcher_sender ? watcher_mark : request_key();
+    return {.id = *id, .operations = type_.request, .ask = ask(), .key = mark};
   }
   if (const auto* const keyed = std::get_if<request_key>(&found)) {
     return {.id = {header.origin}, .operations = type_.request, .ask = ask(), .key = *keyed};

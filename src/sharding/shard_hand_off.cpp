@@ -12,6 +12,7 @@
 #include <string_view>
 #include <utility>
 
+#include "sharding/watcher_asks.hpp"
 #include "sources/owned_streams.hpp"
 
 namespace casty::detail {
@@ -19,7 +20,10 @@ namespace casty::detail {
 // Only shards give fencing tokens to actors.
 sender_kind kind_of_asker(const cell* asker) noexcept {
   const auto* const token = static_cast<const shard_token*>(fencing_token_of(asker).get());
-  return token == nullptr ? sender_kind::not_an_entity : token->kind_of_entities();
+  if (token != nullptr) {
+    return token->kind_of_entities();
+  }
+  return asking_watcher::is(asker) ? watcher_sender : sender_kind::not_an_entity;
 }
 
 }  // namespace casty::detail
@@ -170,7 +174,8 @@ void shard::deliver_blocking_asks() {
       paths.try_emplace(path, false);
       chosen.insert(&parcel);
     } else if (const auto found = paths.find(path); found != paths.end()) {
-      found->second = found->second || parcel.header.sender != sender_kind::not_an_entity;
+      found->second = found->second || (parcel.header.sender != sender_kind::not_an_entity &&
+                                        parcel.header.sender != detail::watcher_sender);
       if (found->second) {
         chosen.insert(&parcel);
       }

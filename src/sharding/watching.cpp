@@ -4,6 +4,7 @@
 
 #include "casty/core/behaviors.hpp"
 #include "runtime/state/trace_context.hpp"
+#include "sharding/watcher_asks.hpp"
 
 namespace casty::detail {
 
@@ -22,6 +23,7 @@ struct watch_loop {
       is_stale = true;
     } else {
       const trace_switch untraced;  // the watch outlasts the command that has caused this notice
+      const asking_watcher marked(ref_access::get(ctx.self()).actor);
       is_stale = !read(ctx, system_of(ref_access::get(ctx.self()).actor));
     }
     return behaviors::same;

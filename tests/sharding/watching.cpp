@@ -1,6 +1,7 @@
 #include "casty/sharding/watching.hpp"
 
 #include <chrono>
+#include <memory>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -81,24 +82,49 @@ TEST_CASE("sharding/watching: watchers with equal fields share one run of the ha
 TEST_CASE("sharding/watching: a shared reply ends with a change, an erasure, or its second") {
   till_kit t;
   t.host();
-  for (int each = 0; each < 2; ++each) {
-    t.kit.system().spawn(watching<Sum>(tills["a"], [](std::int64_t /*sum*/) {}, 1));
-  }
+  const auto watch = [&t](int factor) {
+    const auto shown = std::make_shared<std::int64_t>(-1);
+    t.kit.system().spawn(
+        watching<Sum>(tills["a"], [=](std::int64_t sum) { *shown = sum; }, factor));
+    t.kit.advance(1ms);
+    return *shown;
+  };
+  CHECK(watch(1) == 0);
+  CHECK(watch(1) == 0);
   (void)t.book({.cents = 1});
 
   auto booked = t.kit.system().ask<Book>(tills["a"], Order{.cents = 1});
-  CHECK(t.kit.ask<Sum>(tills["a"], 1).value() == 2);
+  CHECK(watch(1) == 2);
   CHECK(booked.get().value() == 2);
   for (int factor = 0; factor < 100; ++factor) {  // more than the entity keeps
-    CHECK(t.kit.ask<Sum>(tills["a"], factor).value() == 2 * factor);
+    CHECK(watch(factor) == 2 * factor);
   }
   CHECK(t.kit.system().erase(tills["a"]).get());
-  CHECK(t.kit.ask<Sum>(tills["a"], 1).value() == 0);
+  CHECK(watch(1) == 0);
 
   t.kit.advance(1500ms);
   t.world.sums = 0;
-  CHECK(t.kit.ask<Sum>(tills["a"], 1).value() == 0);
+  CHECK(watch(1) == 0);
   CHECK(t.world.sums == 1);
+}
+
+TEST_CASE("sharding/watching: watchers on a client share a reply, but its ordinary asks do not") {
+  till_cluster t;
+  t.run([&](casty::simulation::cluster& c) {
+    for (int each = 0; each < 10; ++each) {
+      c[3].system().spawn(watching<Sum>(tills["a"], [](std::int64_t /*sum*/) {}, 1));
+    }
+    c.run_for(2s);
+    t.world.sums = 0;
+
+    (void)c[3].system().ask<Book>(tills["a"], Order{.cents = 1}).get();
+    c.run_for(200ms);
+    CHECK(t.world.sums == 1);
+
+    CHECK(c[3].system().ask<Sum>(tills["a"], 1).get() == 1);
+    CHECK(c[3].system().ask<Sum>(tills["a"], 1).get() == 1);
+    CHECK(t.world.sums == 3);
+  });
 }
 
 TEST_CASE("sharding/watching: a client sees a change at once, and within 5 s after a failover") {

@@ -12,6 +12,7 @@
 #include "casty/persistence/detail/lost_fields_log.hpp"
 #include "core/check.hpp"
 #include "persistence/current_failure.hpp"
+#include "runtime/messaging/identified_requests.hpp"
 #include "runtime/messaging/limited_log.hpp"
 #include "runtime/services/system_services.hpp"
 
@@ -201,7 +202,7 @@ void entity_state::add_watcher(const actor_ref<entity_changed>& watcher) {
 }
 
 std::shared_ptr<const void>* entity_state::shared_reply(const shared_read& read) {
-  if (watchers_ == nullptr) {
+  if (watchers_ == nullptr || !is_from_watcher(current_request(log_.actor()))) {
     return nullptr;
   }
   const duration now = system_of(log_.actor())->now();

@@ -44,6 +44,12 @@ void post_identified_first(const identified_request& request, envelope* message)
 /// For a message that the actor handles later: adds the id of the current request to it.
 [[nodiscard]] envelope* with_current_id(const cell* actor, envelope* message);
 
+/// Marks the numbered request of a watcher. It has no `schema`, so it does not count as a key.
+inline constexpr request_key watcher_mark{.fields = 1};
+[[nodiscard]] inline bool is_from_watcher(const identified_request& request) noexcept {
+  return request.key.schema == 0 && request.key.fields == watcher_mark.fields;
+}
+
 /// In the `request_id` of a message from a topic, which is no request.
 inline constexpr std::uint64_t publication_sender = UINT64_MAX;
 
