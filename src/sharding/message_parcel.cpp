@@ -7,6 +7,9 @@
 #include <variant>
 
 #include "runtime/messaging/identified_requests.hpp"
+#include "runtime/messaging/traced_messages.hpp"
+#include "runtime/state/worker.hpp"
+#include "sharding/entity_relay.hpp"
 #include "sharding/request_identity.hpp"
 #include "sharding/watcher_asks.hpp"
 
@@ -36,10 +39,16 @@ message_parcel::~message_parcel() = default;
 const std::string& message_parcel::entity() const noexcept { return id_; }
 
 void message_parcel::deliver(const actor_handle& entity) {
-  if (const identified_request request = identity(); request.operations != nullptr) {
-    post_identified(request, seal_for(entity, type_.position));
+  const identified_request request = identity();  // before the message is moved
+  envelope* const sealed = seal_for(entity, type_.position);
+  worker* const relaying = sharding::relaying_worker;
+  if (relaying == nullptr) {
+    request.operations != nullptr ? post_identified(request, sealed) : post_message(entity, sealed);
+  } else if (request.operations != nullptr) {
+    relaying->deliver(make_request_carrier(request, sealed));
   } else {
-    post_message(entity, seal_for(entity, type_.position));
+    attach_trace(sealed);
+    relaying->deliver(sealed);
   }
 }
 
@@ -50,7 +59,12 @@ const ask_state* message_parcel::ask() const noexcept {
 void message_parcel::deliver_ask(const actor_handle& entity,
                                  const std::shared_ptr<ask_queue>& queue) {
   const identified_request request = identity();  // before the message is moved
-  post_ask(request, seal_for(entity, type_.position), queue);
+  envelope* const sealed = seal_for(entity, type_.position);
+  if (worker* const relaying = sharding::relaying_worker) {
+    relaying->deliver(make_ask_carrier(request, sealed, queue));
+  } else {
+    post_ask(request, sealed, queue);
+  }
 }
 
 // Has the steps of `actor_ref<shard_traffic<Protocol>>::tell`.

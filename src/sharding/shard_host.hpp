@@ -110,6 +110,8 @@ class shard_host {
   [[nodiscard]] virtual actor_handle self() const noexcept = 0;
   /// Of this node.
   [[nodiscard]] virtual const std::string& address() const = 0;
+  /// Whether the messages to an entity should pass an `entity_relay`.
+  [[nodiscard]] virtual bool needs_relay(const std::string& /*id*/) const { return false; }
 
  protected:
   ~shard_host() = default;

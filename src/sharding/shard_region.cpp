@@ -163,6 +163,7 @@ shard_actors open_shards(clustered_actor_system& node, const shard_protocol& pro
                   .passivate_after = settings.passivate_after,
                   .remember_in = settings.remember_in,
                   .is_singleton = settings.form == sharding::type_form::singleton};
+  type.may_stop_itself = type.is_singleton || settings.form == sharding::type_form::sharded;
   type.name = options.name;
   type.meter = std::make_shared<entity_meter>();
   type.meter->type = options.name;

@@ -9,6 +9,7 @@
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/services/printable_text.hpp"
 #include "runtime/services/system_services.hpp"
+#include "runtime/state/worker.hpp"
 #include "sharding/list_dealer.hpp"
 #include "sharding/request_identity.hpp"
 #include "sharding/traced_parcel.hpp"
@@ -166,6 +167,16 @@ actor_handle shard_runner::start_entity(const std::string& id, std::uint64_t run
     ctx_.timers().once("event check", runner_event(check), event_check_delay);
   }
   return started;
+}
+
+// Without a routing thread, an entity starts on the worker of its shard actor. The mailbox of a
+// blocking entity has to refuse messages while its handler runs, which a relay would delay.
+bool shard_runner::needs_relay(const std::string& id) const {
+  if (!type_->may_stop_itself || detail::worker::current()->use != detail::worker_use::routing) {
+    return false;
+  }
+  const detail::own_options options = type_->entities->of_entity(id, false);
+  return options.pool == nullptr && options.dispatcher != dispatcher::blocking;
 }
 
 // An entity without a name gets its id as a label, for the log and for observers.

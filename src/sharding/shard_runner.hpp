@@ -35,7 +35,8 @@ struct shard_type {
   detail::entity_factory make_entity = {};
   duration passivate_after = {};  // 0: never
   std::optional<journal> remember_in = {};
-  bool is_singleton = false;  // its entity has the name of the type, and always runs
+  bool is_singleton = false;     // its entity has the name of the type, and always runs
+  bool may_stop_itself = false;  // its handlers can return `behaviors::stopped`
 
   std::string name = {};
   bool may_move = true;
@@ -118,6 +119,7 @@ class shard_runner final : public shard_host {
   void wake_after(shard_timer timer, duration delay) override;
   [[nodiscard]] actor_handle self() const noexcept override;
   [[nodiscard]] const std::string& address() const override;
+  [[nodiscard]] bool needs_relay(const std::string& id) const override;
 
  private:
   [[nodiscard]] bool is_storage_ready() const noexcept {

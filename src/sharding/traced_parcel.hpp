@@ -15,7 +15,9 @@ namespace casty::sharding {
 class traced_parcel final : public detail::shard_parcel {
  public:
   traced_parcel(detail::parcel_ptr inner, const detail::trace_context& trace) noexcept
-      : shard_parcel(inner->header), inner_(std::move(inner)), trace_(trace) {}
+      : shard_parcel(inner->header), inner_(std::move(inner)), trace_(trace) {
+    is_urgent = inner_->is_urgent;
+  }
 
   [[nodiscard]] const std::string& entity() const noexcept override { return inner_->entity(); }
   void deliver(const detail::actor_handle& entity) override {

@@ -59,14 +59,19 @@ identified_message::~identified_message() {
   }
 }
 
-void post_identified(const identified_request& request, envelope* message) {
+envelope* make_request_carrier(const identified_request& request, envelope* message) {
   const actor_handle to{message->actor, message->generation, 0};
-  const bool is_urgent = message->kind == envelope_kind::urgent;
   attach_trace(message);
-  post(make_system_message<identified_message>(system_message::identified_request, to, request,
-                                               message));
+  return make_system_message<identified_message>(system_message::identified_request, to, request,
+                                                 message);
+}
+
+void post_identified(const identified_request& request, envelope* message) {
+  const cell* const receiver = message->actor;
+  const bool is_urgent = message->kind == envelope_kind::urgent;
+  post(make_request_carrier(request, message));
   if (is_urgent) {
-    interrupt_worker_of(to.actor);
+    interrupt_worker_of(receiver);
   }
 }
 
@@ -76,27 +81,27 @@ void post_published(envelope* message) {
 }
 
 void post_identified_first(const identified_request& request, envelope* message) {
-  const actor_handle to{message->actor, message->generation, 0};
-  attach_trace(message);
-  envelope* const carrier = make_system_message<identified_message>(
-      system_message::identified_request, to, request, message);
+  envelope* const carrier = make_request_carrier(request, message);
   payload_of<identified_message>(carrier).goes_first = true;
   post(carrier);
 }
 
 // Without `wait_max`, a request with an id waits even in a full mailbox.
-void post_ask(const identified_request& request, envelope* message,
-              std::shared_ptr<ask_queue> queue) {
-  const actor_handle to{message->actor, message->generation, 0};
-  attach_trace(message);
-  envelope* const carrier = make_system_message<identified_message>(
-      system_message::identified_request, to, request, message);
+envelope* make_ask_carrier(const identified_request& request, envelope* message,
+                           std::shared_ptr<ask_queue> queue) {
+  envelope* const carrier = make_request_carrier(request, message);
   carrier->kind = message->kind;
   carrier->flags = carrier_flag | envelope::of_ask;
   if (request.operations != nullptr && queue == nullptr) {
     carrier->flags |= envelope::passes_bound;
   }
   payload_of<identified_message>(carrier).queue = std::move(queue);
+  return carrier;
+}
+
+void post_ask(const identified_request& request, envelope* message,
+              std::shared_ptr<ask_queue> queue) {
+  envelope* const carrier = make_ask_carrier(request, message, std::move(queue));
   const trace_switch untraced;
   post(carrier);
 }

@@ -27,6 +27,11 @@ struct identified_message {
   bool has_begun = false;  // its entity has recovered for it
 };
 
+/// Return the envelopes that `post_identified` and `post_ask` send.
+[[nodiscard]] envelope* make_request_carrier(const identified_request& request, envelope* message);
+[[nodiscard]] envelope* make_ask_carrier(const identified_request& request, envelope* message,
+                                         std::shared_ptr<ask_queue> queue);
+
 /// Like `post_identified`, but the request passes the messages that wait in the mailbox.
 void post_identified_first(const identified_request& request, envelope* message);
 
