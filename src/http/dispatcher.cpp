@@ -161,7 +161,7 @@ std::optional<response> dispatcher::send(const admitted_request& request, std::s
 }
 
 response dispatcher::failed(const admitted_request& request, const error& failure) {
-  const problem found = problem_of_ask(failure.code());
+  const problem found = problem_of_ask(failure);
   if (found.status >= 500) {
     detail::log_limited(*detail::services_of(system_),
                         failure_logs_[{request.to.get(), failure.code()}], log_level::warning,

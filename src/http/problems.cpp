@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/errc_traits.hpp"
+#include "sharding/crash_verdict.hpp"
 #include "wire/json_scalars.hpp"
 
 namespace casty::http {
@@ -17,13 +18,20 @@ response response_of(const problem& found) {
   return {found.status, std::move(body)};
 }
 
-problem problem_of_ask(errc failure) {
+problem problem_of_ask(const error& failed) {
+  constexpr const char* unknown_outcome =
+      "the outcome is unknown; repeat the request only if it had an Idempotency-Key, with that key";
+  const errc failure = failed.code();
   // The gateway also uses bad_argument for an unknown exception, whose effect it cannot tell.
   const bool may_be_applied =
       detail::traits_of(failure).may_be_applied || failure == errc::bad_argument;
   const auto make = [&](unsigned status, const char* text) {
     return problem{status, to_string(failure), text, may_be_applied};
   };
+  // Clients and proxies retry a 503 by themselves, and each retry would crash further nodes.
+  if (sharding::is_crash_verdict(failed)) {
+    return make(500, "the request seems to crash the node of its entity; do not repeat it");
+  }
   switch (failure) {
     case errc::key_reused:
       return make(422, "the Idempotency-Key was used for another request");
@@ -35,11 +43,11 @@ problem problem_of_ask(errc failure) {
     case errc::dead_target:
     case errc::persist_failed:
     case errc::system_terminated:
-      return make(503, "the outcome is unknown; repeat the request with its Idempotency-Key");
+      return make(503, unknown_outcome);
     case errc::start_failed:
       return make(503, "the entity cannot start; casty entity --show has the reason");
     case errc::timeout:
-      return make(504, "the outcome is unknown; repeat the request with its Idempotency-Key");
+      return make(504, unknown_outcome);
     default:
       return make(500, "the request has failed; the log of the gateway has the reason");
   }

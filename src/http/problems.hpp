@@ -27,7 +27,7 @@ struct problem {
 
 [[nodiscard]] response response_of(const problem& found);
 /// It has a fixed text, because the error may name a node, or repeat the text of an exception.
-[[nodiscard]] problem problem_of_ask(errc failure);
+[[nodiscard]] problem problem_of_ask(const error& failed);
 /// The gateway has reached a limit, and has not read the request.
 [[nodiscard]] problem busy_problem(std::string detail);
 

@@ -341,6 +341,23 @@ class Kills(Case):
                 time.sleep(0.1)  # limits the rate of the attempts
         return count
 
+    def test_a_request_that_crashes_nodes_is_not_offered_a_retry(self):
+        nodes = [self.node(each) for each in range(3)]
+        api = self.client("client")
+        wait_until("it serves", lambda: api.call("/accounts/a/Deposit", {"cents": 1})[0] == 200)
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            reply = pool.submit(api.call, "/accounts/a/Note", {"text": "crash"})
+
+            def restart_until_reply():
+                for number, node in enumerate(nodes):
+                    if node.process.poll() is not None:
+                        nodes[number] = self.node(number)
+                return reply.done()
+
+            wait_until("it is given up", restart_until_reply)
+        self.assert_problem(reply.result(), 500, code="unavailable", may_be_applied=True)
+        self.assertNotIn("Retry-After", api.headers)
+
     def test_the_sum_is_exact_although_a_gateway_and_an_owner_are_killed(self):
         nodes = [self.node(each) for each in range(3)]
         self.gateways = [self.client("first"), self.client("second")]

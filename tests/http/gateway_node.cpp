@@ -6,7 +6,9 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <cstdlib>
 #include <exception>
+#include <future>
 #include <iostream>
 #include <map>
 #include <stdexcept>
@@ -64,6 +66,9 @@ casty::entity_behavior<Account> account() {
   const auto note = [](context& ctx, const Note& m) {
     if (m.text == "throw") {
       throw std::runtime_error("a secret of the handler");
+    }
+    if (m.text == "crash") {
+      std::_Exit(1);
     }
     ctx.call(Mail{m.text});
   };
