@@ -247,7 +247,7 @@ void connection::await_close() {
 // The response fits into the buffer of a new socket.
 void refuse_connection(tcp_socket socket) {
   error_code ignored;
-  const response refusal = response_of(busy_problem("the gateway has all its connections"));
+  const response refusal = response_of(busy_problem("the gateway is out of connections"));
   socket.write_some(boost::asio::buffer(text_of(refusal, false, true)), ignored);
   ignored = socket.shutdown(tcp_socket::shutdown_send, ignored);
   std::array<char, head_bytes_max> input = {};

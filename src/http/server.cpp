@@ -20,6 +20,7 @@
 
 #include "core/reject_if.hpp"
 #include "http/connection.hpp"
+#include "observe/node_source.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/services/thread_name.hpp"
 
@@ -80,6 +81,7 @@ using asio::ip::tcp;
 
 constexpr std::int64_t drain_ticks_max = 5 * ticks_a_second;
 constexpr std::int64_t refusal_log_ticks = 10 * ticks_a_second;
+constexpr std::int64_t refusal_finding_ticks = 30 * ticks_a_second;
 
 // The node needs descriptors for its peers and files.
 std::size_t connections_allowed(std::uint32_t wanted) {
@@ -89,7 +91,7 @@ std::size_t connections_allowed(std::uint32_t wanted) {
                                                  : wanted;
 }
 
-struct gateway_meter final : detail::metric_source {
+struct gateway_meter final : observe::finding_source {
   static constexpr std::size_t statuses = 600;
 
   void add_metrics(detail::metric_list& to) override {
@@ -102,6 +104,16 @@ struct gateway_meter final : detail::metric_source {
     }
   }
 
+  void add_findings(std::vector<observe::finding>& to) override {
+    if (finding_ticks_left > 0) {
+      to.push_back({"full_gateway", "The gateway at port " + std::to_string(port) +
+                                        " has run out of connections. Look for slow entities on "
+                                        "all nodes, or raise connections_max and ulimit -n."});
+    }
+  }
+
+  std::uint16_t port = 0;  // constant once the meter is listed
+  std::atomic<std::int64_t> finding_ticks_left = 0;
   std::atomic<std::size_t> connections = 0;
   std::array<std::atomic<std::uint64_t>, statuses> responses = {};
 };
@@ -119,6 +131,7 @@ class server::loop final : private connection_host {
     outcomes = std::make_shared<detail::http_outcomes>(
         [this] { asio::post(io_, [this] { take_outcomes(); }); });
     ::fcntl(acceptor_.native_handle(), F_SETFD, FD_CLOEXEC);
+    meter_->port = port_;
     enlist(detail::services_of(system)->measures.sources, meter_);
     accept();
     await_tick();
@@ -178,7 +191,7 @@ class server::loop final : private connection_host {
       const auto silent = std::ranges::max_element(connections_, {}, waited);
       if (waited(*silent) < 2) {
         count(503);
-        log_refusal();
+        report_refusal();
         return refuse_connection(std::move(socket));
       }
       std::shared_ptr(silent->second)->close();
@@ -190,8 +203,9 @@ class server::loop final : private connection_host {
     added->begin_request();
   }
 
-  void log_refusal() {
+  void report_refusal() {
     ++refused_;
+    meter_->finding_ticks_left = refusal_finding_ticks;
     if (tick >= logs_refusal_at_) {
       logs_refusal_at_ = tick + refusal_log_ticks;
       log_.warning(
@@ -207,6 +221,9 @@ class server::loop final : private connection_host {
       await_tick();
       if (++tick >= stops_at_) {
         io_.stop();
+      }
+      if (meter_->finding_ticks_left > 0) {
+        --meter_->finding_ticks_left;
       }
       if (!is_accepting_ && !is_draining) {
         accept();

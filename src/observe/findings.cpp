@@ -341,6 +341,11 @@ std::vector<finding> finder::findings_of(detail::worker_pool& system, const acto
   for (const auto& each : living(system.measures.hosted_types)) {
     add_old_calls(found, *each);
   }
+  for (const auto& each : living(system.measures.sources)) {
+    if (auto* const source = dynamic_cast<finding_source*>(each.get())) {
+      source->add_findings(found);
+    }
+  }
   add_long_mailboxes(found, survey);
   add_busy_actors(found, system, blocking, now);
   return found;

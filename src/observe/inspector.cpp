@@ -49,6 +49,7 @@ std::string json_of(const std::vector<finding>& findings) {
 }  // namespace
 
 client_source::~client_source() = default;
+finding_source::~finding_source() = default;
 
 inspector::inspector(actor_system& system, std::string name)
     : system_(system),

@@ -60,4 +60,13 @@ class client_source : public detail::metric_source {
   [[nodiscard]] virtual node_report report() = 0;
 };
 
+/// A metric source that also has findings, such as a gateway.
+///
+/// @thread  Any.
+class finding_source : public detail::metric_source {
+ public:
+  ~finding_source() override;  // not inline, for the same reason
+  virtual void add_findings(std::vector<finding>& to) = 0;
+};
+
 }  // namespace casty::observe

@@ -247,9 +247,13 @@ class Limits(Case):
         self.start_capped("connections=2")
         sent = head("/waiters/a/Wait", "Content-Length: 13") + b'{"span":1000}'
         busy = [self.enterContext(self.api.raw(sent)) for _ in range(2)]
-        self.assert_refused(b"", 503)
+        for _ in range(2):
+            self.assert_refused(b"", 503)
         self.assertEqual([int(each.recv(1000).split()[1]) for each in busy], [200, 200])
         wait_until("it is logged", lambda: "out of connections" in self.api.log.read_text())
+        [line] = [each for each in self.api.log.read_text().splitlines() if "out of conn" in each]
+        self.assertIn(f"port={self.api.port} limit=2 refused=1", line)
+        self.assertIn(f"port {self.api.port} has run out of connections", run(CASTY, "top"))
 
 
 class Showing(Case):

@@ -4,7 +4,7 @@ import { amount, card, chart, counted, element, load, mono, pill, queued, soft, 
 const MOVE_SHOWN_MS = 20000;
 const INCOMPLETE = "A busy worker has not replied, so its actors are missing here.";
 const LOCAL_KINDS = ["blocked_handler", "slow_journal", "await_cycle", "restart_loop", "hot_entity", "long_mailbox", "busy_actor",
-  "failing_asks", "failing_journal", "failing_entities", "slow_entity", "stuck_worker", "overloaded_workers", "incomplete"];
+  "failing_asks", "failing_journal", "failing_entities", "slow_entity", "stuck_worker", "overloaded_workers", "full_gateway", "incomplete"];
 
 // Adds the other signs of trouble to the findings. `findings_text` of casty top has the same rules.
 export function findingsOf({ findings: found, not_alive: death, not_ready: unready, is_complete: isComplete, activity }) {
