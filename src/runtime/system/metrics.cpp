@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "runtime/actor/journal_times.hpp"
+#include "runtime/services/overload_cause.hpp"
 #include "runtime/system/engine.hpp"
 
 namespace casty {
@@ -151,6 +152,11 @@ void add_entity_metrics(metric_list& to, const detail::system_measures& measures
            each->skipped_asks);
     to.add({"asks_refused_total", "Asks that were refused because of wait_max."}, labels,
            each->refused_asks);
+    for (std::size_t cause = 0; cause < detail::overload_causes; ++cause) {
+      to.add({"asks_refused_by_cause_total", "Refused asks, by the queue that was too slow."},
+             {labels.front(), {"cause", detail::overload_cause_names.at(cause)}},
+             each->refusals.at(cause));
+    }
     to.add({"messages_held_total", "Stored messages that were held after crashes."}, labels,
            each->held_messages);
     to.add({"shard_moves_delayed_total", "Moves of shards that have waited for a backlog."}, labels,
