@@ -9,6 +9,8 @@
 #include "runtime/actor/journal_times.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/foreign_waits.hpp"
+#include "runtime/messaging/identified_requests.hpp"
+#include "runtime/messaging/traced_messages.hpp"
 
 namespace casty::observe {
 
@@ -132,8 +134,12 @@ actor_row row_of(detail::worker& worker, const cell& actor, std::uint64_t mailbo
   }
   if ((actor.flags & detail::waiting) != 0) {
     describe_wait(worker, actor, row);
-  } else if (const detail::envelope* const next = actor.mail.first();
+  } else if (const detail::envelope* next = actor.mail.first();
              next != nullptr && next->kind != detail::envelope_kind::system) {
+    if (next->kind != detail::envelope_kind::reply && (next->flags & detail::carrier_flag) != 0) {
+      auto* const carrier = const_cast<detail::envelope*>(next);  // it is only read
+      next = detail::payload_of<detail::identified_message>(carrier).message;
+    }
     row.activity = "has " + std::string(next->operations->name) + " next";
   }
   return row;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <optional>
+#include <set>
 
 #include "runtime/state/own_messages.hpp"
 
@@ -55,18 +56,26 @@ std::string effect_of_blocking(const detail::worker& blocked) {
 std::vector<std::string> add_blocked_handlers(std::vector<finding>& to, detail::worker_pool& system,
                                               std::int64_t now) {
   std::vector<std::string> named;
+  std::set<std::string> performers;
   for (detail::worker* const each : system.all_workers()) {
     const std::optional<actor_row> row = blocker_of(*each);
     const std::int64_t age = each->stats.round_age(now);
     const bool is_shared = each->use == detail::worker_use::actors;
     const bool is_problem = is_shared || each->use == detail::worker_use::routing;
-    if (!row || age <= detail::stall_ns || (!is_problem && each->inbox->empty())) {
+    // Calls wait elsewhere for a performer, and many of its threads may hang for the same reason.
+    const bool is_performer = row && row->name.starts_with("performer of ");
+    if (!row || age <= detail::stall_ns ||
+        (is_performer ? !performers.insert(row->name).second
+                      : !is_problem && each->inbox->empty())) {
       continue;
     }
     named.push_back(row->shown_path());
-    if (row->name.starts_with("performer of ") && !is_problem) {
-      to.push_back({"blocked_handler",
-                    "A " + row->name + " has not returned for " + seconds_text(age) + '.', false});
+    if (is_performer) {
+      std::string text = "A " + row->name + " has not returned for " + seconds_text(age) + '.';
+      if (is_problem) {
+        text += ' ' + effect_of_blocking(*each) + " A performer with a reply_to must not block.";
+      }
+      to.push_back({"blocked_handler", text, is_problem});
       continue;
     }
     to.push_back({"blocked_handler",
@@ -182,8 +191,6 @@ void add_failures(std::vector<finding>& to, const detail::system_measures& measu
   add_failure_runs(
       to, "failing_entities", measures.failing_entities, now,
       [](const std::string& type) { return "Entities of '" + type + "' have failed"; });
-  add_failure_runs(to, "failing_asks", measures.failing_asks, now,
-                   [](const std::string& /*request*/) { return std::string("Asks have failed"); });
 }
 
 // A long wait may be intended, as long as no message waits behind it.
@@ -346,6 +353,9 @@ std::vector<finding> finder::findings_of(detail::worker_pool& system, const acto
       source->add_findings(found);
     }
   }
+  // Each of the problems above can make asks fail, so this symptom follows them.
+  add_failure_runs(found, "failing_asks", system.measures.failing_asks, now,
+                   [](const std::string& /*request*/) { return std::string("Asks have failed"); });
   add_long_mailboxes(found, survey);
   add_busy_actors(found, system, blocking, now);
   return found;

@@ -14,6 +14,7 @@ import pathlib
 import resource
 import sys
 import tempfile
+import threading
 import time
 import unittest
 
@@ -257,6 +258,42 @@ class Limits(Case):
 
 
 class Showing(Case):
+    def test_an_overload_is_named_before_the_asks_that_it_fails(self):
+        more = "[actors.accounts.sharding]\nwait_max_seconds = 0.3\n"
+        more += f"[observe]\nhost = '{self.host}'\nport = 9464"
+        api = self.start(settings=settings_of(self.host, more=more))
+        api.call("/accounts/a/GetId")
+        is_over = threading.Event()
+
+        def flood():
+            while not is_over.wait(0.2):
+                api.call("/accounts/a/Note", {"text": "slow"})
+
+        def top_with(*parts):
+            text = run(CASTY, "top")
+            return all(each in text for each in parts) and text
+
+        cause, symptom = "'a' of 'accounts' refuses asks", "Asks have failed repeatedly"
+        with concurrent.futures.ThreadPoolExecutor(50) as pool:
+            for _ in range(50):
+                pool.submit(flood)
+            try:
+                text = wait_until("it is shown", lambda: top_with(cause, symptom, "has Note next"))
+            finally:
+                is_over.set()
+        self.assertLess(text.index(cause), text.index(symptom))
+        with contextlib.closing(http.client.HTTPConnection(self.host, 9464)) as link:
+            link.request("GET", "/metrics")
+            metrics = link.getresponse().read().decode()
+        series = 'casty_asks_refused_by_cause_total{entity_type="accounts",cause='
+        self.assertRegex(metrics, series + '"(entity|worker)"} [1-9]')
+        self.assertIn(series + '"link"} 0', metrics)
+
+    def test_a_performer_that_hangs_is_named(self):
+        self.start().call("/accounts/a/Note", {"text": "hang"})
+        finding = "A performer of gateway_test::Mail has not returned"
+        wait_until("it is named", lambda: finding in run(CASTY, "top"))
+
     def check_storage(self, storage):
         api = self.start(settings=settings_of(self.host, storage=storage))
         api.call("/accounts/alice/Deposit", {"cents": 4711})

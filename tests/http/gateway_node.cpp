@@ -51,6 +51,11 @@ struct Wait { std::chrono::milliseconds span; std::optional<std::string> padding
 constexpr casty::entity_type<Account> accounts("accounts");
 using context = casty::entity_context<Account, Booked>;
 
+void block_for(std::chrono::milliseconds span) {
+  std::promise<void> never;
+  never.get_future().wait_for(span);
+}
+
 casty::entity_behavior<Account> account() {
   const auto deposit = [](context& ctx, const Balance& s, const Deposit& m) {
     ctx.persist(Booked{Money(s.cents.cents() + m.cents.cents()), Speed::express});
@@ -70,6 +75,9 @@ casty::entity_behavior<Account> account() {
     if (m.text == "crash") {
       std::_Exit(1);
     }
+    if (m.text == "slow") {
+      return block_for(20ms);
+    }
     ctx.call(Mail{m.text});
   };
   return behaviors::entity(
@@ -79,7 +87,10 @@ casty::entity_behavior<Account> account() {
           [](const Quote& m) { return m.order; },
           [](const Repeat& m) { return std::string(m.count, 'x'); }, [](const Hidden& /*m*/) {},
           [](const casty::answered<Mail>& /*m*/) {}),
-      casty::perform<Mail>([](const Mail& /*mail*/, const std::string& /*key*/) {
+      casty::perform<Mail>([](const Mail& mail, const std::string& /*key*/) {
+        if (mail.text == "hang") {
+          block_for(1h);
+        }
         throw std::runtime_error("the mail server is down");
       }));
 }
