@@ -19,6 +19,27 @@ std::vector<std::byte> bytes_of_message(const Message& message) {
   return {buffer.view().begin(), buffer.view().end()};
 }
 
+std::string names_of_types(const shard_table& types) {
+  std::string names;
+  for (const auto& [name, type] : types) {
+    if (names.size() + name.size() > type_names_bytes_max) {
+      return names + " ...";
+    }
+    names += (names.empty() ? "'" : ", '") + name + "'";
+  }
+  return names;
+}
+
+template <class Type>
+void replace_head(Type& known, const Type& head, std::uint32_t num_shards) {
+  auto rows = std::move(known.rows);
+  known = head;
+  known.rows = std::move(rows);
+  known.rows.resize(num_shards);
+}
+
+}  // namespace
+
 // A row without an owner or without copies does not show when it has changed.
 changed_type changes_of(const cluster_state::content& state, const std::string& name,
                         state_cursor since) {
@@ -41,27 +62,6 @@ changed_type changes_of(const cluster_state::content& state, const std::string& 
   }
   return changed;
 }
-
-std::string names_of_types(const shard_table& types) {
-  std::string names;
-  for (const auto& [name, type] : types) {
-    if (names.size() + name.size() > type_names_bytes_max) {
-      return names + " ...";
-    }
-    names += (names.empty() ? "'" : ", '") + name + "'";
-  }
-  return names;
-}
-
-template <class Type>
-void replace_head(Type& known, const Type& head, std::uint32_t num_shards) {
-  auto rows = std::move(known.rows);
-  known = head;
-  known.rows = std::move(rows);
-  known.rows.resize(num_shards);
-}
-
-}  // namespace
 
 std::vector<std::byte> encode(const client_poll& poll) { return bytes_of_message(poll); }
 std::vector<std::byte> encode(const client_reply& reply) { return bytes_of_message(reply); }

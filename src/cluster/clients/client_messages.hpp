@@ -102,6 +102,9 @@ struct client_reply {
 
 /// The index of the last change of a type's owners or copies.
 [[nodiscard]] std::uint64_t last_change_of(const cluster_state& state, const std::string& type);
+/// The head of an existing type, and its rows that have changed since the cursor.
+[[nodiscard]] changed_type changes_of(const cluster_state::content& state, const std::string& name,
+                                      state_cursor since);
 /// The part of the state that the sender of the poll lacks.
 [[nodiscard]] client_update update_for(const cluster_state& state, const client_poll& poll,
                                        member_id id);

@@ -14,20 +14,38 @@ namespace {
 // forward the messages meanwhile.
 constexpr std::int64_t notice_delay_a_client_ns = 200'000;
 
-// While a rolling update changes the form of a type, its other members also store events, and so
-// accept requests that are applied once.
-void mark_hosted_types(client_update& update, const cluster_state& state, const gossip& records) {
-  for (auto& [name, changed] : update.types) {
-    const auto hosts_type = [&records, key = hosted_key(name)](const auto& member) {
-      return records.find(member.first, key) != nullptr;
-    };
-    if (std::ranges::any_of(state.members(), hosts_type)) {
-      changed.mark_hosted();
-    }
-  }
+duration session_timeout_of(const cluster_timing& timing) {
+  return lengthened(timing.member_lease) + timing.removal_delay;
 }
 
 }  // namespace
+
+// While a rolling update changes the form of a type, its other members also store events, and so
+// accept requests that are applied once.
+//
+// The form is gossip, which may arrive after the type's last change in the agreed log. So updates
+// repeat a newly hosted type until each client has either polled or lost its session.
+void client_service::mark_if_hosted(client_update& update, const std::string& type,
+                                    state_cursor known) {
+  const cluster_state& state = *host_.state();
+  const auto hosts_type = [&records = core_()->records(),
+                           key = hosted_key(type)](const auto& each) {
+    return records.find(each.first, key) != nullptr;
+  };
+  if (!state.get().shards.contains(type) || std::ranges::none_of(state.members(), hosts_type)) {
+    hosted_since_.erase(type);
+    return;
+  }
+  const duration now = transport_.boot_time();
+  const duration age = now - hosted_since_.try_emplace(type, now).first->second;
+  if (!update.types.contains(type)) {
+    if (age > session_timeout_of(state.get().timing)) {
+      return;
+    }
+    update.types[type] = changes_of(state.get(), type, known);
+  }
+  update.types[type].mark_hosted();
+}
 
 void client_service::serve(const net::node_identity& from, const client_poll& poll) {
   const cluster_state* const state = host_.state();
@@ -64,7 +82,12 @@ void client_service::serve(const net::node_identity& from, const client_poll& po
   } else if (leases_->renew(now, id, poll.cursor.index)) {
     updated_[id] = from.address;
     client_update update = update_for(*state, poll, id);
-    mark_hosted_types(update, *state, core_()->records());
+    for (const std::string& type : poll.new_types) {
+      mark_if_hosted(update, type, {});
+    }
+    for (const std::string& type : poll.known_types) {
+      mark_if_hosted(update, type, poll.cursor);
+    }
     if (wishes_keys) {
       update.type_names = std::string(keys_wish) + obstacle_to(features::callers_keys);
     }
@@ -140,8 +163,7 @@ void client_service::state_changed(const cluster_state& state, member_id /*self*
   if (clients.empty()) {
     return;
   }
-  const cluster_timing& timing = state.get().timing;
-  node_.set_client_session_timeout(lengthened(timing.member_lease) + timing.removal_delay);
+  node_.set_client_session_timeout(session_timeout_of(state.get().timing));
   std::uint64_t changed_at = 0;
   for (const auto& [name, type] : state.get().shards) {
     changed_at = std::max(changed_at, last_change_of(state, name));

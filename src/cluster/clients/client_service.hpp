@@ -42,6 +42,7 @@ class client_service final : public cluster_service {
 
  private:
   void serve(const net::node_identity& from, const client_poll& poll);
+  void mark_if_hosted(client_update& update, const std::string& type, state_cursor known);
   void admit(const net::node_identity& from, const client_poll& poll);
   [[nodiscard]] std::string obstacle_to(feature wanted) const;
   /// Serves the client's newest poll after the change.
@@ -57,6 +58,7 @@ class client_service final : public cluster_service {
   std::uint32_t clients_max_ = clients_of_a_cluster_max;
   std::uint64_t refusals_ = 0;
   std::map<std::string, client_poll> proposing_;  // by address
+  std::map<std::string, duration> hosted_since_;  // when this leader has first marked each type
 
   // The clients that get a notice when the next three fields change.
   std::map<member_id, std::string> updated_;

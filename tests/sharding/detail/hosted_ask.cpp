@@ -198,6 +198,31 @@ TEST_CASE("sharding/detail/hosted_ask: an early client learns the form from any 
   }
 }
 
+TEST_CASE("sharding/detail/hosted_ask: a client learns a form that reaches the leader late") {
+  constexpr unsigned members = 7;  // gossip can then take longer than the allocation of the shards
+  for (unsigned host = 0; host < members; ++host) {
+    const auto scenario = [host](simulation::cluster& c) {
+      c.run_for(8s + (host * 37ms));  // varies the time until the next round of gossip
+      auto opening = c[members].client().sharded<Counter>("counters");
+
+      (void)host_counters(c[host], {.num_shards = 2});
+      (void)opening.get();
+      c.run_for(8s);
+
+      casty::detail::hosted_flag is_hosted;
+      casty::detail::share_hosted_flag(casty::detail::services_of(c[members].system()), "counters",
+                                       is_hosted);
+      CHECK(is_hosted->load());
+    };
+    const simulation::options options{.seed = host,
+                                      .nodes = members + 1,
+                                      .length = {},
+                                      .node = {.storage = "postgresql://simulated"},
+                                      .clients = 1};
+    (void)simulation::run(options, [](simulation::node& /*node*/) {}, scenario);
+  }
+}
+
 TEST_CASE("sharding/detail/hosted_ask: within shortens and extends the deadline") {
   const auto scenario = [](simulation::cluster& c, Refs& /*refs*/) {
     const auto hosted = host_counters(c[0], {.num_shards = 1, .role = "absent"});
