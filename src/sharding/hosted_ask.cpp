@@ -9,25 +9,11 @@
 
 namespace casty::detail {
 
-// The mark comes first, because a ref may arrive in a message as soon as the shards are open.
 shard_actors host_and_mark(clustered_actor_system& node, std::string_view name,
                            const shard_protocol& protocol,
                            const std::shared_ptr<const entity_code>& code,
                            const entity_options& options) {
-  const cluster::node_services& services = cluster_services_of(node);
-  services.require_member("host");
-  const std::string type(name);
-  if (services.shards.find(type) == nullptr) {  // otherwise the name is in use, and the call fails
-    services.shards.mark_hosted(type, true);
-  }
-  try {
-    return host_entities(node, name, protocol, code, options);
-  } catch (...) {
-    if (services.shards.find(type) == nullptr) {
-      services.shards.mark_hosted(type, false);
-    }
-    throw;
-  }
+  return host_entities(node, name, protocol, code, options);
 }
 
 void share_hosted_flag(system_services* system, std::string_view type, hosted_flag& flag) {

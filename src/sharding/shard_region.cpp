@@ -180,6 +180,7 @@ shard_actors open_shards(clustered_actor_system& node, const shard_protocol& pro
   shards->storage = type.storage;
   type.shards = shards;  // no entity starts before it is complete
   const auto shared = std::make_shared<const shard_type>(std::move(type));
+  bool is_marked = false;
   try {
     for (std::uint32_t number = 0; number < options.num_shards; ++number) {
       shards->push_back(spawn_own(services_of(node), sharding::shard_behavior(shared, number),
@@ -189,8 +190,16 @@ shard_actors open_shards(clustered_actor_system& node, const shard_protocol& pro
                     shared->protocol.traffic_key);
     }
     shared->storage->spawn(node, hooks_for(shards));
+    // The mark comes first, because a ref may arrive in a message as soon as the type is open.
+    if (settings.form == sharding::type_form::hosted) {
+      cluster_services_of(node).shards.mark_hosted(options.name, true);
+      is_marked = true;
+    }
     shared->directory->open(options, std::make_shared<shard_region>(options, *shared));
   } catch (...) {
+    if (is_marked) {
+      cluster_services_of(node).shards.mark_hosted(options.name, false);
+    }
     shared->storage->stop();
     for (const actor_handle& each : *shards) {
       request_stop(each);
