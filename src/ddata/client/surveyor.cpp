@@ -215,7 +215,7 @@ void spawn_surveyor(actor_system& system, const client_settings& settings) {
   };
   settings.port->connect_surveyor(detail::ref_access::make<surveyor_inputs>(detail::spawn_own(
       detail::services_of(system), behaviors::setup<surveyor_inputs>(std::move(start)),
-      "_list:" + settings.port->settings().type)));
+      "_list:" + settings.port->settings().type, {.home = detail::own_home::beside_network})));
 }
 
 }  // namespace casty::ddata

@@ -343,7 +343,8 @@ actor_ref<deletion_requests> spawn_deletion_gate(std::shared_ptr<type_storage> t
         [gate](context& /*ctx*/, round_due /*due*/) { return gate->run_round(); });
   };
   return detail::ref_access::make<gate_inputs>(
-      detail::spawn_own(system, behaviors::setup<gate_inputs>(std::move(start))));
+      detail::spawn_own(system, behaviors::setup<gate_inputs>(std::move(start)), {},
+                        {.home = detail::own_home::beside_network}));
 }
 
 }  // namespace casty::sharding

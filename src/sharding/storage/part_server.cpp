@@ -159,7 +159,8 @@ detail::actor_handle spawn_part_server(actor_system& system, std::shared_ptr<typ
                                                taken_by<hold_expired>(server));
   };
   const detail::actor_handle server = detail::spawn_own(
-      detail::services_of(system), behaviors::setup<server_messages>(std::move(start)), name);
+      detail::services_of(system), behaviors::setup<server_messages>(std::move(start)), name,
+      {.home = detail::own_home::beside_network});
   const actor_ref<part_traffic> remote(detail::ref_access::make<server_messages>(server));
   detail::register_protocol(detail::protocol_tag<part_traffic>{});
   detail::publish_actor(detail::services_of(system), detail::ref_access::get(remote),

@@ -134,7 +134,8 @@ void start_projection_reporter(std::shared_ptr<type_storage> type) {
   };
   const detail::actor_handle actor = detail::spawn_own(
       services,
-      behaviors::with_state<projection_report_due>(published_records(), std::move(publish)));
+      behaviors::with_state<projection_report_due>(published_records(), std::move(publish)), {},
+      {.home = detail::own_home::beside_network});
   detail::ref_access::make<projection_report_due>(actor).tell(projection_report_due{});
 }
 
