@@ -53,4 +53,16 @@ void check_for_long_handler(worker& checked, std::int64_t now) noexcept {
   }
 }
 
+// A callback of a future runs outside of any turn, so there may be no actor to name.
+void check_for_blocked_routing(worker& routing, std::int64_t now) noexcept {
+  const std::int64_t age = routing.stats.round_age(now);
+  if (age > stall_ns && now >= routing.stats.sampled.log_at) {
+    routing.stats.sampled.log_at = now + stall_log_interval_ns;
+    routing.system.log.write(log_level::warning,
+                             "a routing thread is blocked, which delays the whole node; do not "
+                             "block in a callback of a future, a subscriber, a codec or a journal",
+                             {{"seconds", rounded_seconds(age)}});
+  }
+}
+
 }  // namespace casty::detail

@@ -14,5 +14,6 @@ namespace casty::detail {
 /// Adds the busy time of a worker since the last call to the actor that runs now.
 void sample_worker(worker& sampled, std::int64_t now) noexcept;
 void check_for_long_handler(worker& checked, std::int64_t now) noexcept;
+void check_for_blocked_routing(worker& routing, std::int64_t now) noexcept;
 
 }  // namespace casty::detail

@@ -94,11 +94,16 @@ bool worker_pool::interrupt_turns() noexcept {
   for (const auto& each : workers) {  // dedicated threads are meant to block
     check_for_long_handler(*each, time);
   }
-  if (worker* const routing = first_routing_thread.load()) {  // a callback of a future may block
-    check_for_long_handler(*routing, time);
-  }
-  const std::lock_guard lock(dedicated_mutex);
+  std::unique_lock lock(dedicated_mutex);
   interrupt(dedicated_workers);
+  const auto blocked = std::ranges::find_if(dedicated_workers, [time](const auto& each) {
+    return each->use == worker_use::routing && each->stats.round_age(time) > stall_ns;
+  });
+  if (blocked != dedicated_workers.end()) {
+    worker& routing = **blocked;
+    lock.unlock();  // the log calls a hook of the program
+    check_for_blocked_routing(routing, time);
+  }
   return has_ended;
 }
 

@@ -3,9 +3,11 @@
 
 #include <atomic>
 #include <chrono>
+#include <cstdint>
 #include <future>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <thread>
@@ -18,6 +20,8 @@
 #include "casty/persistence.hpp"
 #include "casty/runtime/metrics.hpp"
 #include "runtime/system/own_actors.hpp"
+#include "sharding/storage/part_messages.hpp"
+#include "support/awaited_log.hpp"
 #include "support/observed_account.hpp"
 
 namespace network_worker_test {
@@ -39,8 +43,11 @@ using network_worker_test::Computed;
 constexpr casty::entity_type<Compute> computers("computers");
 
 struct computing_node {
-  explicit computing_node(unsigned workers)
-      : node({.workers = workers, .log = casty::log_level::error, .storage = "memory"}) {
+  explicit computing_node(unsigned workers, const casty::log_hook& log = {})
+      : node({.workers = workers,
+              .log = log ? casty::log_level::warning : casty::log_level::error,
+              .log_to = log,
+              .storage = "memory"}) {
     const auto compute = [](int /*state*/, const Compute& m) {
       for (std::atomic<int> step = 0; step < m.steps; ++step) {
       }
@@ -174,6 +181,69 @@ TEST_CASE(
   }
 
   CHECK(first_reply.wait_for(std::chrono::seconds(60)) == std::future_status::ready);
+}
+
+TEST_CASE(
+    "runtime/scheduler/network_worker: asks to a blocked worker are refused until it returns") {
+  computing_node t(1);
+  casty::detail::worker& worker = *pool_of(*casty::detail::services_of(t.node)).workers.front();
+  (void)t.node.ask<Compute>(computers["running"], 0).get();
+  std::optional<blocked_worker> blocked(t.node);
+
+  // The handler appears to have begun 3 s earlier, which is more than the default `wait_max`.
+  std::atomic_ref(worker.stats.busy_since) -= casty::duration::seconds(3).count();
+
+  for (const char* const id : {"running", "new"}) {
+    CHECK_THROWS_WITH((void)t.node.ask<Compute>(computers[id], 0).get(),
+                      doctest::Contains("a handler has blocked its worker"));
+  }
+  blocked.reset();
+  blocked.emplace(t.node);  // its handler runs in a later round
+  blocked.reset();
+  CHECK(t.node.ask<Compute>(computers["running"], 0).wait().has_value());
+}
+
+TEST_CASE("runtime/scheduler/network_worker: a callback that blocks a routing thread is logged") {
+  for (const unsigned workers : {1U, 8U}) {
+    support::awaited_log log;
+    computing_node t(workers, log.hook());
+    std::promise<void> callback_set;
+    std::promise<void> end;
+    const auto reply = [is_set = callback_set.get_future().share()](const Compute& /*m*/) {
+      is_set.wait();
+      return 0U;
+    };
+    const auto beside_shards = casty::detail::ref_access::make<Compute>(casty::detail::spawn_own(
+        casty::detail::services_of(t.node), casty::behaviors::receive<Compute>(reply), {},
+        {.home = casty::detail::own_home::of_shard}));
+
+    t.node.ask<Compute>(beside_shards, 0).then([ended = end.get_future()](const auto& /*reply*/) {
+      ended.wait();
+    });
+    callback_set.set_value();
+
+    CHECK_FALSE(log.await("a routing thread is blocked").empty());
+    end.set_value();
+  }
+}
+
+TEST_CASE("runtime/scheduler/network_worker: a blocked worker does not keep writes on hold") {
+  namespace sharding = casty::sharding;
+  computing_node t(1);
+  const std::string path = "/user/" + sharding::part_server_name("computers");
+  const auto server = t.node.lookup<sharding::part_traffic>(path, t.node.address()).get();
+  const auto is_served = [&](sharding::part_operation operation) {
+    return t.node
+        .ask<sharding::part_request>(server, static_cast<std::uint8_t>(operation), 0U,
+                                     sharding::part_values{1})
+        .wait()
+        .has_value();
+  };
+  REQUIRE(is_served(sharding::part_operation::hold));
+
+  const blocked_worker blocked(t.node);
+
+  CHECK(is_served(sharding::part_operation::release));
 }
 
 TEST_CASE("runtime/scheduler/network_worker: own actors pass a crowd, and do not starve it") {
