@@ -19,6 +19,7 @@ namespace {
 constexpr std::size_t recent_owners_max = 4;
 constexpr std::uint32_t logged_requests_max = 5;      // for each crash; thousands may be open
 constexpr std::uint32_t ticks_for_removal_max = 100;  // a firewall can refuse connections, too
+constexpr std::uint64_t jitter_ticks_max = 10;        // the longest backoff of any retry
 
 remote::peer_crashes* crashes_of_peers() noexcept {
   return remote::crashes_seen_by(detail::worker::current()->system);
@@ -71,6 +72,8 @@ bool crash_suspicion::count_crash(const recent_owners& owners,
   }
   ++crashes_;
   ticks_for_removal_ = ticks_for_removal_max;
+  jitter_ticks_ = static_cast<std::uint32_t>(
+      detail::worker::current()->system.platform.random->next() % jitter_ticks_max);
   const std::uint32_t position = is_suspect() ? ++crash->suspects : ++crash->requests;
   if (position <= logged_requests_max) {
     logger(&detail::worker::current()->system)
@@ -107,6 +110,10 @@ void crash_suspicion::give_up(detail::repeated_request& request, std::string_vie
 bool crash_suspicion::take_turn(const recent_owners& owners) {
   if (ticks_for_removal_ != 0 && owners.current == crashed_member_) {
     --ticks_for_removal_;
+    return false;
+  }
+  if (jitter_ticks_ != 0) {
+    jitter_ticks_ -= owners.current == 0 ? 0U : 1U;
     return false;
   }
   remote::peer_crashes* const peers = is_suspect() ? crashes_of_peers() : nullptr;

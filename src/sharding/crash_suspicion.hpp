@@ -25,7 +25,7 @@ struct recent_owners {
 
 /// Counts the owners that have crashed while an attempt of one request was open.
 ///
-/// 1. After one crash, the request is retried at the next owner.
+/// 1. After one crash, the request is retried at the next owner, after a random pause.
 /// 2. After two, it is a suspect. If it is this node's only suspect for that crash, it is the
 ///    culprit. Otherwise the suspects of the node take turns, so that the innocent ones succeed.
 /// 3. After three, it is the culprit.
@@ -52,6 +52,9 @@ class crash_suspicion {
  private:
   std::uint32_t crashes_ = 0;
   std::uint32_t ticks_for_removal_ = 0;
+  // Without a random pause, the requests of all nodes that were open in one crash would reach the
+  // new owner together, and so be open in the next crash, too.
+  std::uint32_t jitter_ticks_ = 0;
   std::uint64_t crashed_member_ = 0;
   // At the start of the last attempt.
   std::uint64_t last_break_ = 0;
