@@ -359,6 +359,7 @@ unit_tests = {
     'sharding/crash_suspicion.cpp',
     'sharding/request_identity.cpp',
     'sharding/watching.cpp',
+    'sharding/entity_relay.cpp',
   ],
   'archive': [
     'archive/erasure.cpp',

@@ -66,6 +66,9 @@ shard_entities::entity& shard_entities::start(const std::string& id) {
   const actor_handle actor = host_.start_entity(id, run, failed_.take(id));
   entity_table::value_type& started = *entities_.try_emplace(id).first;
   started.second = {.actor = actor, .run = run, .used_in = ++clock_};
+  if (host_.needs_relay(id)) {
+    started.second.relay = std::make_shared<entity_relay>(actor);
+  }
   by_actor_[actor.actor] = &started;
   return started.second;
 }
@@ -116,11 +119,11 @@ bool shard_entities::is_refused(const entity* running, const shard_parcel& parce
   return cause.has_value();
 }
 
-void shard_entities::deliver_ask(entity& receiver, shard_parcel& parcel) {
+std::shared_ptr<detail::ask_queue> shard_entities::count_ask(entity& receiver,
+                                                             const shard_parcel& parcel) {
   const type_limits& limits = host_.limits();
   if (limits.chosen().wait_max == duration() || parcel.is_urgent) {
-    parcel.deliver_ask(receiver.actor, nullptr);  // an `ask_queue` relies on the order of its asks
-    return;
+    return nullptr;  // an `ask_queue` relies on the order of its asks
   }
   const duration now = limits.now();
   if (receiver.asks == nullptr) {
@@ -129,7 +132,19 @@ void shard_entities::deliver_ask(entity& receiver, shard_parcel& parcel) {
     residency_.time_start(receiver.asks);
   }
   receiver.asks->add(now);
-  parcel.deliver_ask(receiver.actor, receiver.asks);
+  return receiver.asks;
+}
+
+// The first message never comes back, or an entity that stops during its start would start without
+// end. casty's own tasks need no relay, because their senders retry them.
+void shard_entities::send_to_running(entity& receiver, parcel_ptr parcel, bool is_first) {
+  const bool is_ask = parcel->ask() != nullptr;
+  auto asks = is_ask ? count_ask(receiver, *parcel) : nullptr;
+  if (receiver.uses_relay() && !is_first && !parcel->is_repeated) {
+    receiver.relay->send(std::move(parcel), std::move(asks));
+  } else {
+    is_ask ? parcel->deliver_ask(receiver.actor, asks) : parcel->deliver(receiver.actor);
+  }
 }
 
 // Without a lease, another member may run the entities already. Another thread may renew the lease
@@ -170,9 +185,9 @@ void shard_entities::deliver(parcel_ptr parcel) {
   if (receiver.state == entity_state::postponed && !parcel->is_quiet) {
     resume(receiver);
   }
-  if (receiver.is_running() && is_ask) {
-    deliver_ask(receiver, *parcel);
-  } else if (receiver.is_running() || receiver.state == entity_state::postponed) {
+  if (receiver.is_running()) {
+    send_to_running(receiver, std::move(parcel), is_new);
+  } else if (receiver.state == entity_state::postponed) {
     parcel->deliver(receiver.actor);
   } else if (host_.limits().may_wait(*parcel, receiver.waiting.size())) {
     receiver.waiting.push_back(std::move(parcel));
@@ -321,6 +336,7 @@ void shard_entities::abandon(forced_stop kind) {
     }
     const bool is_harmless = kind == forced_stop::with_backlog && !slow.contains(id);
     host_.stop(each.actor, is_harmless ? forced_stop::behind_mailbox : kind);
+    each.relay = nullptr;  // its messages would come back behind the waiting ones
     backlogs_.await_end(id, each.actor);
     std::ranges::move(std::exchange(each.waiting, {}), std::back_inserter(left_over_));
   }
@@ -368,6 +384,9 @@ bool shard_entities::ended(const std::string& id, std::uint64_t run) {
   const bool was_stopped = state == entity_state::passivated ||
                            state == entity_state::interrupted || state == entity_state::abandoned;
   std::vector<parcel_ptr> waiting = std::move(found->second.waiting);
+  if (found->second.relay != nullptr) {
+    found->second.relay->take_back(waiting);
+  }
   const bool is_passivated =
       found->second.has_asked && are_quiet(waiting) &&
       (state == entity_state::passivated || state == entity_state::interrupted);

@@ -15,6 +15,7 @@
 
 #include "sharding/admission.hpp"
 #include "sharding/entity_backlogs.hpp"
+#include "sharding/entity_relay.hpp"
 #include "sharding/entity_residency.hpp"
 #include "sharding/failed_entities.hpp"
 #include "sharding/parcel_queue.hpp"
@@ -47,7 +48,8 @@ class shard_entities final : private resident_entities {
     if (last_found_ == nullptr || last_found_->first != id) {
       last_found_ = find(id);
     }
-    if (last_found_ == nullptr || !last_found_->second.is_running()) {
+    if (last_found_ == nullptr || !last_found_->second.is_running() ||
+        last_found_->second.uses_relay()) {
       return nullptr;
     }
     last_found_->second.used_in = clock_;
@@ -145,6 +147,7 @@ class shard_entities final : private resident_entities {
       return state == entity_state::abandoned || state == entity_state::failed;
     }
     [[nodiscard]] std::uint64_t used_at() const noexcept { return used_in == unused ? 0 : used_in; }
+    [[nodiscard]] bool uses_relay() const noexcept { return relay != nullptr && !relay->is_full(); }
     [[nodiscard]] bool may_become(entity_state next) const noexcept;
     void become(entity_state next) noexcept;
 
@@ -160,6 +163,7 @@ class shard_entities final : private resident_entities {
     std::vector<parcel_ptr> waiting = {};          // an empty `parcel_queue` would take 650 bytes
     std::shared_ptr<detail::ask_queue> asks = {};  // with `wait_max`
     detail::place_pool::place place = {};          // with `running_max`
+    std::shared_ptr<entity_relay> relay = {};      // see `shard_host::needs_relay`
   };
   using entity_table = std::unordered_map<std::string, entity>;
 
@@ -169,7 +173,9 @@ class shard_entities final : private resident_entities {
   // `running` is null if the entity has to start.
   [[nodiscard]] owner_delays delays_for(const entity* running) const;
   [[nodiscard]] bool is_refused(const entity* running, const shard_parcel& parcel);
-  void deliver_ask(entity& receiver, shard_parcel& parcel);
+  [[nodiscard]] std::shared_ptr<detail::ask_queue> count_ask(entity& receiver,
+                                                             const shard_parcel& parcel);
+  void send_to_running(entity& receiver, parcel_ptr parcel, bool is_first);
   [[nodiscard]] entity* start_for(parcel_ptr& parcel);
   entity& start(const std::string& id);
   [[nodiscard]] std::size_t resident_count() const noexcept override { return entities_.size(); }

@@ -53,9 +53,9 @@ BUGS = {
         ("key(request.key().high,", "key(request.key().high + (BUG ? request.id().sender : 0),"),
     ],
     "keys are dropped at the limit": [
-        ("    if (size() < limits.keys_max &&",
+        ("    if (used.keys < limits.keys_max &&",
          "    if (BUG && size() >= limits.keys_max) { drop_before(order_.front().first + 1); }\n"
-         "    if (size() < limits.keys_max &&"),
+         "    if (used.keys < limits.keys_max &&"),
     ],
 }
 
