@@ -51,12 +51,15 @@ void run_attempt(const performer& function, const attempt_order& order, cell* ac
       runner.tell(attempt_ended{key, std::nullopt, current_failure().detail});
     }
   };
+  name_table& names = system_of(actor)->names;  // the label is for observers
   try {
+    names.set_label(number_of(actor), "performer of " + std::string(function.name));
     function.attempt(system_of(actor), order.call, order.reminder_key.substr(call_prefix.size()),
                      ended);
   } catch (...) {
     runner.tell(attempt_ended{order.reminder_key, std::nullopt, current_failure().detail});
   }
+  names.set_label(number_of(actor), std::nullopt);
 }
 
 // Invariants:
@@ -210,10 +213,7 @@ class attempt_queue {
         [function = settings_.function, runner = ctx_.self()](actor_context<attempt_order>& ctx,
                                                               const attempt_order& order) {
           cell* const self = ref_access::get(ctx.self()).actor;
-          name_table& names = system_of(self)->names;  // the label is for observers
-          names.set_label(number_of(self), "performer of " + std::string(function->name));
           run_attempt(*function, order, self, runner);
-          names.set_label(number_of(self), std::nullopt);
           return behaviors::same;
         });
     return ref_access::make<attempt_order>(
