@@ -15,7 +15,7 @@ constexpr std::int64_t turns_with_start = 8;
 duration wait_for_worker(const owner_delays& delays) noexcept {
   const std::int64_t turns = delays.needs_start ? turns_with_start : turns_of_command;
   return std::max({duration::nanoseconds(delays.lap.count() * turns),
-                   duration::nanoseconds(delays.expected_lap.count() * turns_of_command),
+                   duration::nanoseconds(delays.other_work.count() * turns_of_command),
                    delays.lap == duration() ? duration() : delays.timed_start});
 }
 

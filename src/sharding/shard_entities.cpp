@@ -98,7 +98,7 @@ owner_delays shard_entities::delays_for(const entity* running) const {
               duration::nanoseconds(may_be_blocked ? home->owner->stats.round_age(now.count()) : 0),
           .mailbox = has_asks ? running->asks->expected_wait(now) : duration(),
           .lap = lap,
-          .expected_lap = host_.limits().workers()->expected_lap(now),
+          .other_work = host_.limits().workers()->work_before(has_asks ? running->asks->waiting() : 0, now),
           .timed_start = lap == duration() ? duration() : residency_.age_of_timed_start(now),
           .place = residency_.wait_for_place(),
           .needs_start = running == nullptr};

@@ -46,13 +46,13 @@ TEST_CASE("sharding/admission: a refusal names the queue that exceeds wait_max")
   CHECK(refusal_at_owner({.mailbox = 3s}, 2s) == overload_cause::entity);
   CHECK(refusal_at_owner({.lap = 1100ms}, 2s) == overload_cause::worker);
   CHECK(refusal_at_owner({.lap = 300ms, .needs_start = true}, 2s) == overload_cause::worker);
-  CHECK(refusal_at_owner({.expected_lap = 1100ms}, 2s) == overload_cause::worker);
+  CHECK(refusal_at_owner({.other_work = 1100ms}, 2s) == overload_cause::worker);
   CHECK(refusal_at_owner({.lap = 20ms, .timed_start = 3s}, 2s) == overload_cause::worker);
   CHECK(refusal_at_owner({.place = 3s, .needs_start = true}, 2s) == overload_cause::start);
 }
 
 TEST_CASE("sharding/admission: an ask passes delays that are short, or not on its path") {
-  CHECK(!refusal_at_owner({.block = 2s, .mailbox = 2s, .lap = 1s, .expected_lap = 1s}, 2s));
+  CHECK(!refusal_at_owner({.block = 2s, .mailbox = 2s, .lap = 1s, .other_work = 1s}, 2s));
   CHECK(!refusal_at_owner({.timed_start = 9s, .place = 9s}, 2s));
   CHECK(!refusal_at_owner({.block = 9s, .mailbox = 9s}, 0s));
   CHECK(!refusal_at_owner({.block = 9s, .lap = 9s}, duration::max()));
@@ -88,12 +88,23 @@ TEST_CASE("sharding/admission: the cost of an overload outlives its queue, but n
   queue.add(40);
 
   CHECK(queue.drain(35, 100ms) == 500ms);
-  queue.drain(1, 1ms, 5);
+  queue.drain(1, 500ms, 5);
   queue.add(30);
   CHECK(queue.drain(0, 0s) == 3s);
   queue.drain(1, 3s, 30);
   queue.add(30);
   CHECK(queue.drain(0, 0s) == 0s);
+}
+
+TEST_CASE("sharding/admission: cheap asks that end a backlog correct its cost") {
+  timed_queue queue;
+  queue.add(100);
+  REQUIRE(queue.drain(3, 500ms) > 2s);
+
+  queue.drain(1, 10ms, 97);
+  queue.add(100);
+
+  CHECK(queue.drain(0, 0s) < 1s);
 }
 
 TEST_CASE("sharding/admission: cheap and slow commands give their mean cost") {
@@ -116,15 +127,19 @@ TEST_CASE("sharding/admission: waiting entities count only while a worker is beh
       now = now + 100ms;
       workers.note_taken(now, lap);
     }
-    return workers.expected_lap(now);
+    return workers.work_before(0, now);
   };
   for (int each = 0; each < 50; ++each) {
-    workers.add_entity();
+    workers.note_mailbox(0, 1);
   }
 
   CHECK(take_five(0s) == 0s);
   CHECK(take_five(300ms) == 5s);
-  CHECK(workers.expected_lap(now + 3s) == 0s);
+  workers.note_mailbox(1, 1001);  // one hot entity
+  CHECK(workers.work_before(0, now) == 5s);
+  CHECK(workers.work_before(3, now) == 20s);
+  CHECK(workers.work_before(1001, now) == 4900ms);
+  CHECK(workers.work_before(0, now + 3s) == 0s);
 }
 
 TEST_CASE("sharding/admission: a hot entity serves callers that give up after 5 s") {
@@ -134,6 +149,13 @@ TEST_CASE("sharding/admission: a hot entity serves callers that give up after 5 
 
 TEST_CASE("sharding/admission: many entities keep the goodput of their workers") {
   (void)backlogs::run_busy_workers(1);
+}
+
+TEST_CASE("sharding/admission: replies are timely, however a flood is spread over new entities") {
+  for (const std::uint64_t entities : {30U, 90U, 5000U}) {
+    CAPTURE(entities);
+    (void)backlogs::run_spread_flood(1, entities);
+  }
 }
 
 TEST_CASE("sharding/admission: a batch of slow commands ends after a time") {

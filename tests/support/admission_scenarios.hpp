@@ -13,6 +13,8 @@ namespace support::backlogs {
 simulation::report run_hot_entity(std::uint64_t seed, double times);
 /// 300 hosted entities get ten times the capacity of their workers.
 simulation::report run_busy_workers(std::uint64_t seed);
+/// Hosted entities that have yet to start get three times the capacity of their workers.
+simulation::report run_spread_flood(std::uint64_t seed, std::uint64_t entities);
 /// A burst of slow commands gets its first replies long before its end.
 simulation::report run_slow_batch(std::uint64_t seed);
 /// A member floods one peer over a slow link, and asks an idle entity of another peer.

@@ -20,11 +20,7 @@ ask_queue::ask_queue(duration horizon, duration now,
     : horizon_(horizon), workers_(std::move(workers)), in_storage_since_(now.count()) {}
 
 // An ask that was added may have failed before it was posted.
-ask_queue::~ask_queue() {
-  if (waiting_ != 0) {
-    workers_->remove_entity();
-  }
-}
+ask_queue::~ask_queue() { workers_->note_mailbox(waiting(), 0); }
 
 duration ask_queue::precision() const noexcept {
   return duration::nanoseconds(horizon_.count() / groups_in_horizon);
@@ -40,15 +36,13 @@ void ask_queue::add(duration now) {
     groups_.push_back({now, 0});
   }
   groups_.back().last = ++added_;
-  if (waiting_.fetch_add(1, std::memory_order_relaxed) == 0) {
-    workers_->add_entity();
-  }
+  const std::uint64_t before = waiting_.fetch_add(1, std::memory_order_relaxed);
+  workers_->note_mailbox(before, before + 1);
 }
 
 void ask_queue::note_left() noexcept {
-  if (waiting_.fetch_sub(1, std::memory_order_relaxed) == 1) {
-    workers_->remove_entity();
-  }
+  const std::uint64_t before = waiting_.fetch_sub(1, std::memory_order_relaxed);
+  workers_->note_mailbox(before, before - 1);
   if (const worker* const taker = worker::current()) {
     workers_->note_taken(duration::nanoseconds(taker->now),
                          duration::nanoseconds(taker->inbox->lap_ns));
@@ -74,9 +68,10 @@ duration ask_queue::expected_wait(duration now) {
     backlog_ = std::make_unique<backlog>(backlog{drain_meter(horizon_), now, count, now});
   } else if (!stands || count != backlog_->left) {
     const duration step = now - std::exchange(backlog_->sampled_at, now);
-    const std::uint64_t asks = count - std::exchange(backlog_->left, count);
-    if (stands) {
-      backlog_->meter.add_step(step, static_cast<std::int64_t>(asks));
+    const auto asks = static_cast<std::int64_t>(count - std::exchange(backlog_->left, count));
+    // A step with idle time can only show that the asks have become cheaper.
+    if (stands || step.count() < asks * backlog_->meter.time_per_item().count()) {
+      backlog_->meter.add_step(step, asks);
     }
   }
   const duration work = duration::nanoseconds(backlog_->meter.time_per_item().count() *

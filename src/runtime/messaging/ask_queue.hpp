@@ -34,6 +34,7 @@ class ask_queue {
   /// since an ask has left. Each call is also a sample of that rate. While the rate is unknown,
   /// this is the age of the oldest ask.
   [[nodiscard]] duration expected_wait(duration now);
+  [[nodiscard]] std::uint64_t waiting() const noexcept { return waiting_.load(std::memory_order_relaxed); }
   [[nodiscard]] bool has_any_left() const noexcept { return left() != 0; }
 
   /// @thread  Any.
@@ -64,7 +65,7 @@ class ask_queue {
   };
 
   [[nodiscard]] std::uint64_t left() const noexcept {
-    return added_ - waiting_.load(std::memory_order_relaxed);
+    return added_ - waiting();
   }
   [[nodiscard]] duration precision() const noexcept;
   void drop_left();

@@ -9,6 +9,13 @@ bool worker_backlog::is_measuring(duration now) const noexcept {
   return long_lap_at_ns != never && now.count() - long_lap_at_ns <= horizon_.count();
 }
 
+void worker_backlog::note_mailbox(std::uint64_t before, std::uint64_t after) noexcept {
+  asks_.fetch_add(static_cast<std::int64_t>(after - before), std::memory_order_relaxed);
+  if ((before == 0) != (after == 0)) {
+    entities_.fetch_add(before == 0 ? 1 : -1, std::memory_order_relaxed);
+  }
+}
+
 void worker_backlog::note_taken(duration now, duration lap) noexcept {
   const bool is_lap_long = lap >= meter_.evidence_min();
   if (!is_lap_long && !is_measuring(now)) [[likely]] {
@@ -28,8 +35,14 @@ void worker_backlog::note_taken(duration now, duration lap) noexcept {
   }
 }
 
-duration worker_backlog::expected_lap(duration now) const noexcept {
-  return duration::nanoseconds(is_measuring(now) ? per_ask_ns_ * entities_ : 0);
+// Until the new ask has its turn, each other entity takes about as many asks as its own entity, or
+// all that it has.
+duration worker_backlog::work_before(std::uint64_t ahead, duration now) const noexcept {
+  if (!is_measuring(now)) {
+    return {};
+  }
+  const auto own = static_cast<std::int64_t>(ahead);
+  return duration::nanoseconds(per_ask_ns_ * std::min(asks_ - own, entities_ * (own + 1)));
 }
 
 }  // namespace casty::detail

@@ -11,8 +11,8 @@
 
 namespace casty::detail {
 
-/// Entities take turns, so the wait depends on the number of entities with asks, and not on the
-/// length of their mailboxes. Entities migrate between workers, so all workers share one estimate.
+/// Entities take turns, so a long mailbox hardly delays the asks to entities with short mailboxes.
+/// Entities migrate between workers, so all workers share one estimate.
 ///
 /// Only time in which a worker is behind counts as a cost. So entities that wait for their storage
 /// or for another actor do not make idle workers appear overloaded.
@@ -23,14 +23,16 @@ class worker_backlog {
   /// @param horizon  The estimate ends this long after the last long lap of a worker.
   explicit worker_backlog(duration horizon) noexcept : horizon_(horizon), meter_(horizon) {}
 
-  void add_entity() noexcept { entities_.fetch_add(1, std::memory_order_relaxed); }
-  void remove_entity() noexcept { entities_.fetch_sub(1, std::memory_order_relaxed); }
+  /// The number of asks in the mailbox of an entity has changed.
+  void note_mailbox(std::uint64_t before, std::uint64_t after) noexcept;
   /// An entity has taken an ask from its mailbox.
   ///
   /// @param lap  The age of its worker's lap: see `worker::check_lap`.
   void note_taken(duration now, duration lap) noexcept;
-  /// The time until each entity with asks has taken one; 0 while the workers keep up.
-  [[nodiscard]] duration expected_lap(duration now) const noexcept;
+  /// The work of other entities that a new ask would wait for; 0 while the workers keep up.
+  ///
+  /// @param ahead  The number of asks in the mailbox of its own entity.
+  [[nodiscard]] duration work_before(std::uint64_t ahead, duration now) const noexcept;
 
  private:
   static constexpr std::int64_t never = INT64_MIN;
@@ -38,7 +40,8 @@ class worker_backlog {
   [[nodiscard]] bool is_measuring(duration now) const noexcept;
 
   duration horizon_;
-  std::atomic<std::int64_t> entities_ = 0;
+  std::atomic<std::int64_t> asks_ = 0;
+  std::atomic<std::int64_t> entities_ = 0;  // that have these asks
   std::atomic<std::int64_t> long_lap_at_ns_ = never;
   std::atomic<std::int64_t> per_ask_ns_ = 0;
   std::mutex mutex_;  // for the following fields; taken only while measuring
