@@ -1,6 +1,5 @@
 #include "sharding/admission.hpp"
 
-#include <algorithm>
 #include <cstdint>
 
 namespace casty::sharding {
@@ -8,16 +7,6 @@ namespace casty::sharding {
 namespace {
 
 constexpr std::int64_t turns_of_command = 2;  // one for its handler, and one after its write
-constexpr std::int64_t turns_with_start = 8;
-
-// Each turn waits for one lap. A slow start counts only while the worker is behind: otherwise the
-// entity waits for its storage, and requests must outlast a failover.
-duration wait_for_worker(const owner_delays& delays) noexcept {
-  const std::int64_t turns = delays.needs_start ? turns_with_start : turns_of_command;
-  return std::max({duration::nanoseconds(delays.lap.count() * turns),
-                   duration::nanoseconds(delays.other_work.count() * turns_of_command),
-                   delays.lap == duration() ? duration() : delays.timed_start});
-}
 
 }  // namespace
 
@@ -30,7 +19,7 @@ std::optional<overload_cause> refusal_at_owner(const owner_delays& delays,
   if (delays.block > wait_max) {
     return overload_cause::blocked_worker;
   }
-  if (wait_for_worker(delays) > wait_max) {
+  if (delays.other_work.count() * turns_of_command > wait_max.count()) {
     return overload_cause::worker;
   }
   if (delays.needs_start && delays.place > wait_max) {

@@ -14,12 +14,10 @@ using detail::overload_cause;
 
 /// The delays that a new ask would meet. A delay that does not apply is 0.
 struct owner_delays {
-  duration block = {};         ///< for which one handler has occupied the entity's worker
-  duration mailbox = {};       ///< see `ask_queue::expected_wait`
-  duration lap = {};           ///< the age of that worker's lap: see `worker::check_lap`
+  duration block = {};       ///< for which one handler has occupied the entity's worker
+  duration mailbox = {};     ///< see `ask_queue::expected_wait`
   duration other_work = {};  ///< see `worker_backlog::work_before`
-  duration timed_start = {};   ///< for which a sampled entity of the shard has been starting
-  duration place = {};         ///< for which the oldest start has waited under `running_max`
+  duration place = {};       ///< for which the oldest start has waited under `running_max`
   bool needs_start = false;
 };
 

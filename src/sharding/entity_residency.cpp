@@ -5,7 +5,6 @@
 #include <iterator>
 
 #include "core/assert.hpp"
-#include "runtime/messaging/ask_queue.hpp"
 #include "sharding/type_limits.hpp"
 
 namespace casty::sharding {
@@ -35,17 +34,6 @@ void entity_residency::end_grant() {
 
 duration entity_residency::wait_for_place() const noexcept {
   return granted_.is_requested() ? duration() : starts_.longest_wait();
-}
-
-void entity_residency::time_start(const std::shared_ptr<detail::ask_queue>& asks) {
-  if (const auto timed = timed_start_.lock(); timed == nullptr || timed->has_any_left()) {
-    timed_start_ = asks;
-  }
-}
-
-duration entity_residency::age_of_timed_start(duration now) const {
-  const auto timed = timed_start_.lock();
-  return timed == nullptr || timed->has_any_left() ? duration() : timed->expected_wait(now);
 }
 
 // Each waiting start needs one entity that stops. A busy one stays, so this is repeated.

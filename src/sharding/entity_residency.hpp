@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -58,10 +57,6 @@ class entity_residency {
   /// Gives up the waiting starts, and appends their messages to `to`.
   void take_waiting(parcel_queue& to) { starts_.take_waiting(to); }
 
-  /// Times a start until its entity takes an ask, unless another start is being timed.
-  void time_start(const std::shared_ptr<detail::ask_queue>& asks);
-  [[nodiscard]] duration age_of_timed_start(duration now) const;
-
   /// Passivates the entity that has been idle for longest. False if no entity can be asked.
   bool evict_one();
   /// An evicted entity has ended, or was busy and stays.
@@ -85,7 +80,6 @@ class entity_residency {
   resident_entities* entities_;
   waiting_starts starts_;
   detail::place_pool::place granted_;  // between `begin_grant` and `end_grant`
-  std::weak_ptr<detail::ask_queue> timed_start_;
   // The longest idle entities, as of some time ago. The oldest one comes last.
   std::vector<resident_entities::last_use> evictable_;
   std::size_t evicted_ = 0;  // they have not ended yet

@@ -88,7 +88,6 @@ owner_delays shard_entities::delays_for(const entity* running) const {
   const duration now = host_.limits().now();
   const auto* const home = running == nullptr ? expected_home_of_entity(host_.self().actor)
                                               : home_of(running->actor.actor);
-  const duration lap = duration::nanoseconds(home->lap_ns);
   // The worker that runs this code is not blocked. The cell of an entity that has just ended may
   // belong to another system already.
   const detail::worker& own = *detail::worker::current();
@@ -97,9 +96,7 @@ owner_delays shard_entities::delays_for(const entity* running) const {
   return {.block =
               duration::nanoseconds(may_be_blocked ? home->owner->stats.round_age(now.count()) : 0),
           .mailbox = has_asks ? running->asks->expected_wait(now) : duration(),
-          .lap = lap,
           .other_work = host_.limits().workers()->work_before(has_asks ? running->asks->waiting() : 0, now),
-          .timed_start = lap == duration() ? duration() : residency_.age_of_timed_start(now),
           .place = residency_.wait_for_place(),
           .needs_start = running == nullptr};
 }
@@ -129,7 +126,6 @@ std::shared_ptr<detail::ask_queue> shard_entities::count_ask(entity& receiver,
   if (receiver.asks == nullptr) {
     receiver.asks =
         std::make_shared<detail::ask_queue>(limits.chosen().wait_max, now, limits.workers());
-    residency_.time_start(receiver.asks);
   }
   receiver.asks->add(now);
   return receiver.asks;

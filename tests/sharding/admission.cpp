@@ -44,18 +44,15 @@ struct timed_queue {
 TEST_CASE("sharding/admission: a refusal names the queue that exceeds wait_max") {
   CHECK(refusal_at_owner({.block = 3s, .mailbox = 3s}, 2s) == overload_cause::blocked_worker);
   CHECK(refusal_at_owner({.mailbox = 3s}, 2s) == overload_cause::entity);
-  CHECK(refusal_at_owner({.lap = 1100ms}, 2s) == overload_cause::worker);
-  CHECK(refusal_at_owner({.lap = 300ms, .needs_start = true}, 2s) == overload_cause::worker);
   CHECK(refusal_at_owner({.other_work = 1100ms}, 2s) == overload_cause::worker);
-  CHECK(refusal_at_owner({.lap = 20ms, .timed_start = 3s}, 2s) == overload_cause::worker);
   CHECK(refusal_at_owner({.place = 3s, .needs_start = true}, 2s) == overload_cause::start);
 }
 
 TEST_CASE("sharding/admission: an ask passes delays that are short, or not on its path") {
-  CHECK(!refusal_at_owner({.block = 2s, .mailbox = 2s, .lap = 1s, .other_work = 1s}, 2s));
-  CHECK(!refusal_at_owner({.timed_start = 9s, .place = 9s}, 2s));
+  CHECK(!refusal_at_owner({.block = 2s, .mailbox = 2s, .other_work = 1s}, 2s));
+  CHECK(!refusal_at_owner({.place = 9s}, 2s));
   CHECK(!refusal_at_owner({.block = 9s, .mailbox = 9s}, 0s));
-  CHECK(!refusal_at_owner({.block = 9s, .lap = 9s}, duration::max()));
+  CHECK(!refusal_at_owner({.block = 9s, .other_work = 9s}, duration::max()));
 }
 
 TEST_CASE("sharding/admission: slow handlers give a long wait before any ask is old") {

@@ -36,7 +36,7 @@ BUGS = {
         ("&& shard->follows_failure()", "&& !BUG && shard->follows_failure()"),
     ],
     "overloaded workers refuse nothing": [
-        ("if (wait_for_worker(delays) > ", "if (!BUG && wait_for_worker(delays) > "),
+        ("if (delays.other_work.count() ", "if (!BUG && delays.other_work.count() "),
     ],
     "waiting starts refuse nothing": [
         ("&& delays.place > ", "&& !BUG && delays.place > "),

@@ -34,8 +34,9 @@ class ask_queue {
   /// since an ask has left. Each call is also a sample of that rate. While the rate is unknown,
   /// this is the age of the oldest ask.
   [[nodiscard]] duration expected_wait(duration now);
-  [[nodiscard]] std::uint64_t waiting() const noexcept { return waiting_.load(std::memory_order_relaxed); }
-  [[nodiscard]] bool has_any_left() const noexcept { return left() != 0; }
+  [[nodiscard]] std::uint64_t waiting() const noexcept {
+    return waiting_.load(std::memory_order_relaxed);
+  }
 
   /// @thread  Any.
   void note_left() noexcept;
@@ -64,9 +65,7 @@ class ask_queue {
     duration kept_until;  // even if the queue does not stand
   };
 
-  [[nodiscard]] std::uint64_t left() const noexcept {
-    return added_ - waiting();
-  }
+  [[nodiscard]] std::uint64_t left() const noexcept { return added_ - waiting(); }
   [[nodiscard]] duration precision() const noexcept;
   void drop_left();
 

@@ -87,7 +87,7 @@ void worker::run_checks(std::int64_t spent) noexcept {
 }
 
 // In a lap, each actor that was runnable at its start has a turn. So the age of a lap tells how
-// long actors wait for this worker, and shards refuse asks by it. A process that has not run for a
+// long actors wait for this worker, and `worker_backlog` uses it. A process that has not run for a
 // while is not overloaded, so one check adds only a limited time.
 void worker::check_lap() noexcept {
   auto& lap = stats.lap;
