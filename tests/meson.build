@@ -611,6 +611,7 @@ foreach name, listed : {
     'support/backlog_bad_day.cpp',
     'support/backlog_program.cpp',
     'support/backlog_scenarios.cpp',
+    'support/limit_scenarios.cpp',
   ],
   'entities': ['support/till_audit.cpp', 'support/till_program.cpp'],
   'workload': [

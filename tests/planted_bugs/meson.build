@@ -121,8 +121,9 @@ planted = {
   },
   'backlogs': {
     'test': '../sharding/type_limits_planted_bugs.cpp',
-    'units': ['sharding'],
+    'units': ['remote', 'sharding'],
     'files': [
+      '../../src/persistence/detail/command_batch.cpp',
       '../../src/persistence/detail/entity_base.cpp',
       '../../src/persistence/messages/serve_task.cpp',
       '../../src/persistence/messages/noted_attempt.cpp',

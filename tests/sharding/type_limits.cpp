@@ -10,16 +10,13 @@
 #include <doctest/doctest.h>
 
 #include "support/backlog_scenarios.hpp"
+#include "support/limit_scenarios.hpp"
 
 namespace {
 
 using namespace std::chrono_literals;
 using namespace support::backlogs;
 using simulation::cluster;
-
-struct Large {
-  std::string text;
-};
 
 // Runs the scenario with the option in the code, and then with its key.
 template <class Value>
@@ -306,26 +303,17 @@ TEST_CASE("sharding/type_limits: options beyond their range are refused") {
 }
 
 TEST_CASE("sharding/type_limits: the messages that wait for a shard are limited in bytes") {
-  service s;
-  int handled = 0;
-  (void)s.run(1, [&](cluster& c) {
-    const auto entity = [&](const std::string& /*id*/) {
-      return casty::behaviors::receive<Large>([&](const Large& /*m*/) {
-        ++handled;
-        return casty::behaviors::same;
-      });
-    };
-    // The shard has no owner yet.
-    const auto type =
-        c[0].system().spawn(casty::behaviors::sharded(entity, {.num_shards = 1}), "larges");
-    for (int each = 0; each < 300; ++each) {
-      type["a"].tell(Large{std::string(std::size_t{1} << 20U, 'x')});
-    }
-    c.run_for(20s);
+  (void)run_waiting_bytes(1);
+}
 
-    CHECK(handled == 255);
-    CHECK(s.log.count("256 MiB of messages wait") == 1);
-  });
+TEST_CASE("sharding/type_limits: clients and members limit their open asks") {
+  (void)run_client_limits(1);
+  (void)run_full_sender_queue(1);
+}
+
+TEST_CASE("sharding/type_limits: a sender sheds a backlog that the owner cannot see") {
+  (void)run_standing_sender_queue(1);
+  (void)run_late_sender_queue(1);
 }
 
 }  // namespace

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <memory>
 #include <string>
 #include <utility>
 
@@ -21,13 +20,6 @@ double timely_replies(const tally& all, duration from, duration to, duration lat
     return each.has_reply() && each.ended >= from && each.ended < to &&
            each.ended < each.began + latency_max;
   }));
-}
-
-std::shared_ptr<void> use_hosted_form(service& s) {
-  s.configuration = "[actors.desks.sharding]\nnum_shards = 12";
-  s.caller = std::nullopt;
-  uses_host = true;
-  return {nullptr, [](void* /*none*/) { uses_host = false; }};
 }
 
 std::string id_on_node(service& s, unsigned node) {

@@ -249,6 +249,7 @@ simulation::report service::run(std::uint64_t seed,
   chosen.length = {};
   chosen.clients = 1;
   chosen.node.workers = workers;
+  chosen.client.requests_max = requests_max.value_or(chosen.client.requests_max);
   chosen.client.log = casty::log_level::off;
   chosen.node.data_dir = "data";
   chosen.node.storage = uses_host ? "sqlite:desks" : "";
@@ -278,6 +279,13 @@ simulation::report service::run(std::uint64_t seed,
       c[each].kill();
     }
   });
+}
+
+std::shared_ptr<void> use_hosted_form(service& s) {
+  s.configuration = "[actors.desks.sharding]\nnum_shards = 12";
+  s.caller = std::nullopt;
+  uses_host = true;
+  return {nullptr, [](void* /*none*/) { uses_host = false; }};
 }
 
 casty::clustered_actor_system& service::system() const {

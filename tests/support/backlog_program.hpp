@@ -6,6 +6,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -131,8 +132,9 @@ class service : public observations {
   unsigned members = 3;  ///< those after the third are down at first
   unsigned workers = 2;
   unsigned commands_per_write = 1;
-  std::optional<unsigned> caller = 0;  ///< none: the client
-  std::string configuration;           ///< TOML
+  std::optional<unsigned> caller = 0;         ///< none: the client
+  std::optional<std::uint32_t> requests_max;  ///< of the client
+  std::string configuration;                  ///< TOML
 
   /// Also checks that no entity runs twice, and that jobs keep their order.
   simulation::report run(std::uint64_t seed,
@@ -172,5 +174,8 @@ class service : public observations {
 
   simulation::cluster* cluster_ = nullptr;
 };
+
+/// Lets the client ask a hosted type, for as long as the result exists.
+[[nodiscard]] std::shared_ptr<void> use_hosted_form(service& s);
 
 }  // namespace support::backlogs

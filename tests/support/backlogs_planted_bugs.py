@@ -44,6 +44,33 @@ BUGS = {
     "a slow peer stops the asks to all peers": [
         ("link->is_behind(*peer)", "(BUG || link->is_behind(*peer))"),
     ],
+    "a slow link refuses nothing": [
+        ("owed() >= flood_asks", "!BUG && owed() >= flood_asks"),
+    ],
+    "a client ignores requests_max": [
+        ("  return fits();", "  return BUG || fits();"),
+    ],
+    "the threads of a client have no limit": [
+        ("return open > asker->", "return !BUG && open > asker->"),
+    ],
+    "the queue of a sender has no limit": [
+        ("const bool is_full = waiting_", "const bool is_full = !BUG && waiting_"),
+    ],
+    "a standing queue of a sender refuses nothing": [
+        ("request->avoids_backlog && ", "!BUG && request->avoids_backlog && "),
+    ],
+    "a sender sends late requests": [
+        ("return is_late &&", "return !BUG && is_late &&"),
+    ],
+    "waiting messages have no limit": [
+        ("if (queued_bytes_ + bytes > ", "if (!BUG && queued_bytes_ + bytes > "),
+    ],
+    "a batch has no time limit": [
+        ("return now - ends_->opened_at_ns", "return !BUG && now - ends_->opened_at_ns"),
+    ],
+    "a blocked worker refuses nothing": [
+        ("if (delays.block > ", "if (!BUG && delays.block > "),
+    ],
 }
 
 if __name__ == "__main__":
