@@ -93,10 +93,11 @@ owner_delays shard_entities::delays_for(const entity* running) const {
   const detail::worker& own = *detail::worker::current();
   const bool may_be_blocked = home != own.inbox && system_of(*home) == &own.system;
   const bool has_asks = running != nullptr && running->asks != nullptr;
+  const std::uint64_t ahead = has_asks ? running->asks->waiting() : 0;
   return {.block =
               duration::nanoseconds(may_be_blocked ? home->owner->stats.round_age(now.count()) : 0),
           .mailbox = has_asks ? running->asks->expected_wait(now) : duration(),
-          .other_work = host_.limits().workers()->work_before(has_asks ? running->asks->waiting() : 0, now),
+          .other_work = host_.limits().workers()->work_before(ahead, now),
           .place = residency_.wait_for_place(),
           .needs_start = running == nullptr};
 }

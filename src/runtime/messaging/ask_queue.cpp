@@ -36,13 +36,13 @@ void ask_queue::add(duration now) {
     groups_.push_back({now, 0});
   }
   groups_.back().last = ++added_;
-  const std::uint64_t before = waiting_.fetch_add(1, std::memory_order_relaxed);
-  workers_->note_mailbox(before, before + 1);
+  const std::uint64_t old_size = waiting_.fetch_add(1, std::memory_order_relaxed);
+  workers_->note_mailbox(old_size, old_size + 1);
 }
 
 void ask_queue::note_left() noexcept {
-  const std::uint64_t before = waiting_.fetch_sub(1, std::memory_order_relaxed);
-  workers_->note_mailbox(before, before - 1);
+  const std::uint64_t old_size = waiting_.fetch_sub(1, std::memory_order_relaxed);
+  workers_->note_mailbox(old_size, old_size - 1);
   if (const worker* const taker = worker::current()) {
     workers_->note_taken(duration::nanoseconds(taker->now),
                          duration::nanoseconds(taker->inbox->lap_ns));

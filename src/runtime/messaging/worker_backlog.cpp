@@ -9,10 +9,10 @@ bool worker_backlog::is_measuring(duration now) const noexcept {
   return long_lap_at_ns != never && now.count() - long_lap_at_ns <= horizon_.count();
 }
 
-void worker_backlog::note_mailbox(std::uint64_t before, std::uint64_t after) noexcept {
-  asks_.fetch_add(static_cast<std::int64_t>(after - before), std::memory_order_relaxed);
-  if ((before == 0) != (after == 0)) {
-    entities_.fetch_add(before == 0 ? 1 : -1, std::memory_order_relaxed);
+void worker_backlog::note_mailbox(std::uint64_t old_size, std::uint64_t new_size) noexcept {
+  asks_.fetch_add(static_cast<std::int64_t>(new_size - old_size), std::memory_order_relaxed);
+  if ((old_size == 0) != (new_size == 0)) {
+    entities_.fetch_add(old_size == 0 ? 1 : -1, std::memory_order_relaxed);
   }
 }
 

@@ -24,7 +24,7 @@ class worker_backlog {
   explicit worker_backlog(duration horizon) noexcept : horizon_(horizon), meter_(horizon) {}
 
   /// The number of asks in the mailbox of an entity has changed.
-  void note_mailbox(std::uint64_t before, std::uint64_t after) noexcept;
+  void note_mailbox(std::uint64_t old_size, std::uint64_t new_size) noexcept;
   /// An entity has taken an ask from its mailbox.
   ///
   /// @param lap  The age of its worker's lap: see `worker::check_lap`.
