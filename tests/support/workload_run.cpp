@@ -72,14 +72,16 @@ class cluster_run {
   bool live() {
     prepare();
     work();
-    if (run_->cluster == 1 || run_->chance(50)) {
+    // A projection gets a gap only if events were deleted, and a backup is then restored.
+    const bool deletes_events = run_->options.snapshots.deletes_events;
+    if (run_->cluster == 1 || run_->chance(deletes_events ? 20 : 50)) {
       check();
       return false;
     }
     while (open_exports_ != 0) {
       load_.run_for(1000);
     }
-    if (backup_began_ != 0 && run_->chance(60)) {
+    if (backup_began_ != 0 && run_->chance(deletes_events ? 80 : 60)) {
       ++run_->result.counts["restored backups"];
       restores_ = run_->may_lack_events = true;
       return true;
