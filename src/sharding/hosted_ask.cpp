@@ -9,13 +9,6 @@
 
 namespace casty::detail {
 
-shard_actors host_and_mark(clustered_actor_system& node, std::string_view name,
-                           const shard_protocol& protocol,
-                           const std::shared_ptr<const entity_code>& code,
-                           const entity_options& options) {
-  return host_entities(node, name, protocol, code, options);
-}
-
 void share_hosted_flag(system_services* system, std::string_view type, hosted_flag& flag) {
   flag = static_cast<cluster::node_shards&>(shards_of(system)).hosted().flag_of(std::string(type));
 }

@@ -56,11 +56,6 @@ struct entity_code;
                                          const shard_protocol& protocol,
                                          const std::shared_ptr<const entity_code>& code,
                                          const entity_options& options);
-/// Like `host_entities`, and marks the type as hosted for the refs of this node and of clients.
-[[nodiscard]] shard_actors host_and_mark(clustered_actor_system& node, std::string_view name,
-                                         const shard_protocol& protocol,
-                                         const std::shared_ptr<const entity_code>& code,
-                                         const entity_options& options);
 
 }  // namespace detail
 
@@ -75,7 +70,7 @@ sharded_ref<Protocol> clustered_actor_system::host(entity_type<Protocol> type,
                                                    const entity_behavior<Protocol>& entity,
                                                    const entity_options& options) {
   if constexpr (detail::is_sendable<Protocol>) {
-    sharded_ref<Protocol> hosted(detail::host_and_mark(
+    sharded_ref<Protocol> hosted(detail::host_entities(
         *this, type.name(), detail::shard_protocol_of<Protocol>(), entity.code_, options));
     detail::share_hosted_flag(inside(), type.name(), hosted.is_hosted_);
     return hosted;

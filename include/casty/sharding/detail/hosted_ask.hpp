@@ -56,7 +56,7 @@ consteval bool has_opaque_copy() {
 /// only at run time, so each ask through a ref instantiates the retry, which must always compile.
 template <class Message>
 concept retried_by_default =
-    can_be_repeated<Message> && !wire::detail::has_constant_reply<Message> &&
-    !detail::has_opaque_copy<Message>();
+    wire::sendable<Message> && can_be_repeated<Message> &&
+    !wire::detail::has_constant_reply<Message> && !detail::has_opaque_copy<Message>();
 
 }  // namespace casty::detail
