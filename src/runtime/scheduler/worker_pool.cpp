@@ -76,7 +76,7 @@ void worker_pool::run(unsigned number) noexcept {
     name_this_thread("casty-routing");
   }
   own.run();
-  ended_.fetch_add(1, std::memory_order_acq_rel);
+  ended_.fetch_add(own.use == worker_use::timers ? 0 : 1, std::memory_order_acq_rel);
   platform.scheduler->notify(word_of(ended_));
 }
 

@@ -61,6 +61,8 @@ struct worker_pool : system_services, worker_loop {
   [[nodiscard]] bool is_quiet(duration until, duration sleep_limit);
   /// Returns the deadline for the end of the threads, which is `until` or earlier.
   [[nodiscard]] duration terminate_workers(duration until) noexcept;
+  /// The worker of the timers is not counted.
+  [[nodiscard]] std::uint32_t ended_workers() const noexcept { return ended_; }
 
   std::vector<std::unique_ptr<worker>> workers;
   // Workers of blocking actors, routing threads, and the worker of the timers. Workers do not end

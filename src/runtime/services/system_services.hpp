@@ -17,6 +17,7 @@
 #include "runtime/services/log_sink.hpp"
 #include "runtime/services/measures.hpp"
 #include "runtime/services/names.hpp"
+#include "runtime/services/node_calls.hpp"
 #include "runtime/services/node_link.hpp"
 #include "runtime/services/place_pool.hpp"
 #include "runtime/state/inbox.hpp"
@@ -93,6 +94,7 @@ struct system_services {
   left_out_lines left_out;
   // One stored message at a time runs although it may have crashed a process.
   place_pool suspect_turns{1, 1};
+  node_calls calls{platform};
   // The system ends like a killed process: the stop hooks of its actors do not run.
   bool is_killed = false;
   // In a deterministic run: a hash over all handled messages in their order.

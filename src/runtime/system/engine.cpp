@@ -118,7 +118,7 @@ void engine::finish_handlers(duration timeout) {
 // A worker that runs a long handler logs its suspended handlers afterwards.
 void engine::log_busy() {
   for (const worker* each : all_workers()) {
-    if (const cell* busy = load(each->running)) {
+    if (const cell* busy = load(each->running); busy != nullptr && performer_on(*each).empty()) {
       log.write(log_level::warning, "the system waits for a running handler", {},
                 any_ref(handle_of(busy)).path());
     }
@@ -145,6 +145,50 @@ void engine::log_unstopped(const std::vector<worker*>& all_workers,
   }
 }
 
+std::string engine::performer_on(const worker& thread) {
+  const cell* const running = load(thread.running);
+  if (running == nullptr || thread.use != worker_use::dedicated) {
+    return {};
+  }
+  const std::string label = names.label_of(number_of(running)).value_or("");
+  return label.starts_with(performer_label) ? label : "";
+}
+
+bool engine::leaves_only_performers(const std::vector<worker*>& all_workers) {
+  std::size_t finished = ended_workers();
+  std::vector<std::string> performers;
+  for (const worker* each : all_workers) {
+    if (std::string label = performer_on(*each); !label.empty()) {
+      performers.push_back(std::move(label));
+    }
+    finished += each->use == worker_use::timers || each->use == worker_use::local ? 1U : 0U;
+  }
+  if (performers.empty() || finished + performers.size() < all_workers.size()) {
+    return false;
+  }
+  log.write(log_level::warning,
+            "performers have not returned before the deadline, and their threads continue to run",
+            {{"threads", performers.size()}, {"example", performers.front()}});
+  return true;
+}
+
+// Both need the shards of this node, so they end before it leaves its cluster.
+duration engine::finish_calls_and_jobs(duration timeout) {
+  const duration since = now();
+  calls.begin_stop();
+  const node_link* const link = node.load(std::memory_order_acquire);
+  if (link != nullptr && link->finish_jobs && link->finish_jobs(timeout)) {
+    finish_handlers(std::max(since + timeout - now(), duration()));
+  }
+  if (!calls.wait_for_calls(since + timeout) && !is_killed) {
+    log.write(log_level::warning,
+              "calls to the outside have not ended in time, and will be retried; "
+              "shutdown_deadline_seconds sets twice this time",
+              {{"waited_ms", timeout.count() / 1'000'000}});
+  }
+  return std::min(now() - since, timeout);
+}
+
 bool engine::terminate(duration deadline) {
   if (worker::is_worker_thread()) {
     throw error(errc::would_block, "a system cannot be terminated by one of its actors");
@@ -162,15 +206,8 @@ bool engine::terminate(duration deadline) {
     hooks->run(*this, drain_timeout);
   }
   node_link* const link = node.load(std::memory_order_acquire);
-  duration left = deadline;
-  if (!is_killed && link != nullptr && link->finish_jobs) {
-    const duration since = now();
-    const duration half = duration::nanoseconds(deadline.count() / 2);
-    if (link->finish_jobs(half)) {
-      finish_handlers(std::max(since + half - now(), duration()));
-      left = deadline - std::min(now() - since, half);
-    }
-  }
+  const duration half = duration::nanoseconds(deadline.count() / 2);
+  const duration left = is_killed ? deadline : deadline - finish_calls_and_jobs(half);
   has_run_hooks.store(true, std::memory_order_seq_cst);
   if (link != nullptr && link->leave_cluster) {
     link->leave_cluster();
@@ -190,7 +227,9 @@ bool engine::terminate(duration deadline) {
   if (!is_killed) {
     left_out.write_due(log, INT64_MAX);
   }
-  if (!in_time) {
+  if (!in_time && leaves_only_performers(current)) {
+    has_left_only_performers_ = have_locals_stopped;
+  } else if (!in_time) {
     log_unstopped(current, deadline);
   }
   if (!in_time || !have_locals_stopped) {

@@ -47,6 +47,12 @@ struct engine final : worker_pool {
   // Messages for handlers that sleep beyond `sleep_limit` do not count.
   bool rest_within(duration timeout, duration sleep_limit);
   void finish_handlers(duration timeout);
+  // Returns the time that it has used of `timeout`.
+  [[nodiscard]] duration finish_calls_and_jobs(duration timeout);
+  // The label of the performer that blocks this thread of its own, or an empty text.
+  [[nodiscard]] std::string performer_on(const worker& thread);
+  // Logs the performers, if no other thread has missed the deadline.
+  [[nodiscard]] bool leaves_only_performers(const std::vector<worker*>& all_workers);
   void log_busy();
   void interrupt_signal_waits();
   void log_unstopped(const std::vector<worker*>& all_workers, duration deadline) const noexcept;
@@ -55,6 +61,7 @@ struct engine final : worker_pool {
   std::mutex signal_mutex_;
   std::vector<signal_wait*> signal_waits_;
   std::atomic<bool> has_left_threads_{false};  // a thread still runs an actor, and uses this object
+  std::atomic<bool> has_left_only_performers_{false};
 };
 
 /// Every system is an engine.

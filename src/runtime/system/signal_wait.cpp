@@ -146,7 +146,8 @@ bool engine::run_until_signal() {
       const std::lock_guard lock(signal_mutex_);
       std::erase(signal_waits_, &wait);
     }
-    has_terminated = terminate(shutdown_deadline);
+    // The call of a hung performer is stored, so the stop has lost nothing.
+    has_terminated = terminate(shutdown_deadline) || has_left_only_performers_;
   }
   let_signals_end_first_process();  // the wait has removed all handlers
   return has_terminated && (link == nullptr || !link->has_lost_copies);

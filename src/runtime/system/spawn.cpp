@@ -384,8 +384,18 @@ actor_handle spawn_own(system_services* system, behavior_base&& first, std::stri
   if (system->terminated.load(std::memory_order_acquire)) {
     throw error(errc::system_terminated, "a terminated system cannot spawn actors");
   }
-  const spawn_options settled{options.mailbox, dispatcher::shared};
+  const spawn_options settled{options.mailbox, options.dispatcher};
   worker_pool& pool = pool_of(*system);
+  if (options.dispatcher == dispatcher::blocking) {
+    actor_handle made;
+    const auto spawn = [&](worker& thread) {
+      made = spawn_on_other_worker(pool, thread, {nullptr, first, name, settled, {}, 0, true});
+    };
+    if (pool.on_dedicated_thread(spawn)) {
+      return made;
+    }
+    pool.check_thread_limit(options.may_share_workers);
+  }
   worker& to = options.home == own_home::any        ? pool.next_worker()
                : options.home == own_home::of_shard ? home_for_shard(pool)
                                                     : home_beside_network(pool);
