@@ -87,6 +87,10 @@ class wake_host {
   /// Whether the shard has lately lost an owner that had not released it.
   [[nodiscard]] virtual bool follows_failure() const noexcept = 0;
   [[nodiscard]] virtual bool is_closing() const noexcept = 0;
+  /// Whether the shard has left this node, or has been closed by an export.
+  [[nodiscard]] virtual bool is_gone() const noexcept = 0;
+  /// Whether the cluster has another member, which may be a former owner.
+  [[nodiscard]] virtual bool has_peers() const = 0;
   /// A random number, which is the same until this process ends. It is not 0.
   [[nodiscard]] virtual std::uint64_t process() const noexcept = 0;
   [[nodiscard]] virtual const message_limits& limits() const noexcept = 0;

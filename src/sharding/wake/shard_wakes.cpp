@@ -48,6 +48,14 @@ shard_wakes::shard_wakes(const type_storage& type, const detail::shard_token& to
       shard_actor_(shard_actor),
       owned_since_(detail::whole_ms(detail::services_of(type.node())->shared_wall_time())) {}
 
+bool shard_wakes::is_gone() const noexcept {
+  return token_->is_released || token_->is_retired || access_of(*token_).has(storage_limit::closed);
+}
+
+bool shard_wakes::has_peers() const {
+  return type_->services().sessions.view()->members.size() > 1;
+}
+
 void shard_wakes::check_journal(const journal& own) const {
   if (!type_->shards().has_events_of(own)) {
     throw error(errc::bad_argument,

@@ -24,6 +24,8 @@ class shard_wakes final : public detail::wake_host {
   [[nodiscard]] detail::wall_ms owned_since() const noexcept override { return owned_since_; }
   [[nodiscard]] bool follows_failure() const noexcept override { return token_->follows_failure; }
   [[nodiscard]] bool is_closing() const noexcept override { return token_->is_closing; }
+  [[nodiscard]] bool is_gone() const noexcept override;
+  [[nodiscard]] bool has_peers() const override;
   [[nodiscard]] std::uint64_t process() const noexcept override;
   [[nodiscard]] const detail::message_limits& limits() const noexcept override;
   [[nodiscard]] bool require_level() const override;
