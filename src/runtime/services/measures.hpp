@@ -143,8 +143,16 @@ struct call_meter {
   std::atomic<std::int64_t> open = 0;
   std::atomic<std::int64_t> oldest_ms = 0;
   locked<std::string> oldest_entity;  // its id
+  std::atomic<std::int64_t> queued = 0;
+  std::atomic<std::int64_t> hung = 0;  // attempts that keep their slot beyond their timeout
+  locked<std::string> hung_entity;     // the id of one of them
+  std::atomic<std::int64_t> abandoned = 0;
   std::atomic<std::uint64_t> failures = 0;
+  std::atomic<std::uint64_t> unanswered = 0;
+  locked<std::map<std::string, std::string>> last_failures;  // of open calls, by their item
   log_limit log;
+  log_limit hang_log;
+  log_limit end_log;
 };
 
 /// Of the entities of one `behaviors::entity`.

@@ -186,6 +186,12 @@ void add_hosted_metrics(metric_list& to, const detail::system_measures& measures
       to.add({"call_oldest_seconds", "The age of the oldest open call."}, labels,
              static_cast<double>(call.oldest_ms) / 1000);
       to.add({"call_failures_total", "Attempts of calls that have failed."}, labels, call.failures);
+      to.add({"calls_queued", "Calls that wait for a slot of their performer."}, labels,
+             call.queued);
+      to.add({"call_attempts_hung", "Attempts that block their thread beyond their timeout."},
+             labels, call.hung + call.abandoned);
+      to.add({"calls_unanswered_total", "Calls that have reached their time limit."}, labels,
+             call.unanswered);
     }
   }
 }
