@@ -291,7 +291,7 @@ class Showing(Case):
 
     def test_a_performer_that_hangs_is_named(self):
         self.start().call("/accounts/a/Note", {"text": "hang"})
-        finding = "A performer of gateway_test::Mail has not returned"
+        finding = "A performer of gateway_test::Mail for 'accounts/a' has not returned"
         wait_until("it is named", lambda: finding in run(CASTY, "top"))
 
     def check_storage(self, storage):

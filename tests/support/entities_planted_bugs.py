@@ -8,20 +8,20 @@ import planted_bugs
 
 BUGS = {
     "an attempt precedes the commit": [
-        ("    add_after_commit(draft,\n",
-         "    if (BUG) { offer_call(runner, offered); }\n    add_after_commit(draft,\n"),
+        ("  add_after_commit(draft, begun.offer(",
+         "  if (BUG) { begun.offer(now, next_time, true)(); }\n"
+         "  add_after_commit(draft, begun.offer("),
     ],
     "a second outcome counts": [
-        ("return draft.cancel(reminder_key) ||", "return draft.cancel(reminder_key) || BUG ||"),
+        ("return draft.changes(reminder_key)", "return BUG || draft.changes(reminder_key)"),
     ],
     "each attempt has a new key": [
-        ("order.reminder_key.substr(call_prefix.size()),",
-         "order.reminder_key.substr(call_prefix.size()) +"
-         " (BUG ? std::to_string(system_of(actor)->now().count()) : std::string()),"),
+        ("order.call, order.key,",
+         "order.call, order.key + (BUG ? std::to_string(order.attempt) : std::string()),"),
     ],
     "an offer does not expire": [
-        ("known.offer = std::move(offer);",
-         "known.offer = std::move(offer); if (BUG) { known.offer.valid_until = never_due; }"),
+        ("call.offer = std::move(offer);",
+         "call.offer = std::move(offer); if (BUG) { call.offer.deadline = never_due; }"),
     ],
     "a rejection sends": [
         ("    draft->reject();", "    if (!BUG) { draft->reject(); }"),

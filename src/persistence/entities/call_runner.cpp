@@ -1,271 +1,517 @@
 #include "persistence/entities/call_runner.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
-#include <vector>
 
 #include "casty/core/behaviors.hpp"
 #include "casty/runtime/context.hpp"
-#include "core/check.hpp"
-#include "core/reject_if.hpp"
-#include "persistence/current_failure.hpp"
-#include "runtime/messaging/limited_log.hpp"
-#include "runtime/services/printable_text.hpp"
-#include "runtime/state/trace_context.hpp"
-#include "runtime/system/own_actors.hpp"
+#include "core/error_detail.hpp"
+#include "persistence/entities/attempt_slots.hpp"
+#include "persistence/entities/call_monitor.hpp"
+#include "persistence/entities/tracked_call.hpp"
 
 namespace casty::detail {
 
 namespace {
 
 // Further calls wait in their entities, which offer them again.
-constexpr std::size_t waiting_calls_max = 10'000;
+constexpr std::size_t calls_of_a_lane_max = 10'000;
 constexpr std::size_t known_calls_max = 200'000;
-constexpr std::uint32_t blocking_attempts_max = 1024;
-constexpr std::uint32_t attempts_max = 100'000;
 constexpr duration call_review_interval = duration::seconds(1);
+// A former owner reports its attempts at each review.
+constexpr duration listening_time = duration::seconds(2);
+constexpr duration claim_time = duration::seconds(3);
+constexpr duration report_timeout = duration::seconds(10);
+constexpr duration refused_outcome_pause = duration::seconds(300);  // the next offer ends it
+constexpr duration turn_beyond_timeout = duration::seconds(300);
+constexpr wall_ms near_limit = 60'000;     // and one timeout
+constexpr wall_ms young_call = 60'000;     // the former owner may not have tried it
+constexpr wall_ms hand_off_time = 10'000;  // a nearer limit could pass before the next owner tries
 
-struct attempt_ended {
+struct report_ended {
   std::string reminder_key;
-  std::optional<stored_message> outcome = {};
-  std::string failure = {};
+  std::uint64_t report = 0;
+  std::optional<attempt_step> step;  // none: an outcome
+  std::uint64_t attempt = 0;
+  result<call_result> reply;
 };
 struct calls_review {};
-struct runner_messages : protocol<call_offer, attempt_ended, calls_review> {};
-
-struct attempt_order {
-  std::string reminder_key;
-  stored_message call;
-};
-
-void run_attempt(const performer& function, const attempt_order& order, cell* actor,
-                 const actor_ref<attempt_ended>& runner) {
-  const auto ended = [runner, key = order.reminder_key](const auto& outcome) {
-    try {
-      runner.tell(attempt_ended{key, outcome()});
-    } catch (...) {
-      runner.tell(attempt_ended{key, std::nullopt, current_failure().detail});
-    }
-  };
-  name_table& names = system_of(actor)->names;  // the label is for observers
-  try {
-    names.set_label(number_of(actor), "performer of " + std::string(function.name));
-    function.attempt(system_of(actor), order.call, order.reminder_key.substr(call_prefix.size()),
-                     ended);
-  } catch (...) {
-    runner.tell(attempt_ended{order.reminder_key, std::nullopt, current_failure().detail});
-  }
-  names.set_label(number_of(actor), std::nullopt);
-}
+struct timeouts_review {};
+struct runner_messages : protocol<call_offer, call_notice, attempt_ended, report_ended,
+                                  calls_review, timeouts_review> {};
 
 // Invariants:
-//  - A call has one attempt at most, and `running_` counts them.
+//  - A call has one attempt at most, besides abandoned ones.
 //  - An attempt begins only under a valid offer, and uses it up.
-class attempt_queue {
+//  - A queued call is either in `queue_` or in `deferred_`.
+class call_table {
  public:
-  attempt_queue(const actor_context<runner_messages>& ctx, runner_settings settings)
-      : ctx_(ctx), settings_(std::move(settings)) {}
+  call_table(const actor_context<runner_messages>& ctx, runner_settings settings)
+      : ctx_(ctx),
+        system_(system_of(ref_access::get(ctx.self()).actor)),
+        settings_(std::move(settings)),
+        queue_(options().at_once),
+        slots_(settings_.function, ctx.self()),
+        monitor_(*system_, settings_.meter, settings_.prefix) {}
 
-  outcome take_offer(call_offer&& offer) {
-    if (calls_.size() >= known_calls_max && !calls_.contains(offer.reminder_key)) {
-      return behaviors::same;
-    }
-    known_call& known = calls_[offer.reminder_key];
-    if (known.state == phase::paused && waiting_.size() < waiting_calls_max) {
-      known.state = phase::waiting;
-      known.trace = current_trace;
-      waiting_.push_back(offer.reminder_key);
-    }
-    if (known.state != phase::waiting) {
-      offer.call = {};
-    }
-    known.offer = std::move(offer);
-    begin_attempts();
-    if (!ctx_.timers().is_set("review")) {
-      review_later();
-    }
-    return behaviors::same;
-  }
-
-  outcome end_attempt(attempt_ended&& ended) {
-    const auto found = calls_.find(ended.reminder_key);
-    CASTY_CHECK(found != calls_.end() && found->second.state == phase::running,
-                "an attempt ends once");
-    known_call& known = found->second;
-    --running_;
-    known.state = phase::paused;
-    if (known.thread) {
-      idle_threads_.push_back(*known.thread);
-      known.thread.reset();
-    }
-    if (ended.outcome) {
-      settings_.send(known.offer.entity,
-                     {outcome_task{.reminder_key = std::move(ended.reminder_key),
-                                   .message = std::move(*ended.outcome)}});
-      calls_.erase(found);
-    } else {
-      ++settings_.meter->failures;
-      report(known, "a call has failed, and is tried again", shown_reason(ended.failure));
-    }
-    begin_attempts();
-    return behaviors::same;
-  }
-
-  outcome review(calls_review /*review*/) {
-    const wall_ms time = now();
-    std::erase_if(calls_, [time](const auto& each) {
-      return each.second.state != phase::running && each.second.offer.valid_until <= time;
-    });
-    std::erase_if(waiting_, [this](const std::string& key) { return !calls_.contains(key); });
-    if (std::exchange(lacks_threads_, false)) {
-      begin_attempts();
-    }
-    wall_ms oldest = time;
-    std::string oldest_entity;
-    for (auto& [key, each] : calls_) {
-      if (each.offer.began < oldest) {
-        oldest = each.offer.began;
-        oldest_entity = each.offer.entity;
-      }
-      if (each.thread && time - each.running_since > whole_ms(options().timeout)) {
-        report(each, "a call blocks its thread beyond its timeout",
-               "the performer has not returned, and the call is not tried again meanwhile");
-      }
-    }
-    settings_.meter->open = std::ssize(calls_);
-    settings_.meter->oldest_ms = time - oldest;
-    settings_.meter->oldest_entity.change([&](std::string& known) { known = oldest_entity; });
-    system_of(actor())->measures.stuck_work.note(
-        {"", std::string(settings_.function->name)},
-        waiting_.empty() ? "" : "it may wait for a place: the performer runs at_once attempts");
-    if (!calls_.empty()) {
-      review_later();
-    }
-    return behaviors::same;
-  }
+  void take_offer(call_offer&& offer);
+  void take_notice(const call_notice& notice);
+  void end_attempt(attempt_ended&& ended);
+  void end_report(const report_ended& ended);
+  void review();
+  void review_timeouts();
 
  private:
-  enum class phase : std::uint8_t { paused, waiting, running };
-  struct known_call {
-    call_offer offer;  // it has the call only while it waits
-    phase state = phase::paused;
-    bool is_logged = false;
-    wall_ms running_since = 0;
-    std::optional<actor_ref<attempt_order>> thread;
-    trace_context trace;
-  };
-
-  [[nodiscard]] cell* actor() const noexcept { return ref_access::get(ctx_.self()).actor; }
-  [[nodiscard]] wall_ms now() const noexcept {
-    return whole_ms(system_of(actor())->shared_wall_time());
-  }
+  [[nodiscard]] duration now() const noexcept { return system_->now(); }
+  [[nodiscard]] wall_ms wall_time() const noexcept { return whole_ms(system_->shared_wall_time()); }
   [[nodiscard]] const call_options& options() const noexcept { return settings_.function->options; }
+  [[nodiscard]] tracked_call* find(const std::string& key) {
+    const auto found = calls_.find(key);
+    return found == calls_.end() ? nullptr : &found->second;
+  }
+  [[nodiscard]] bool awaits_former_owner(const tracked_call& call) const {
+    return now() < call.listens_until || claims_.contains(call.offer.reminder_key);
+  }
 
-  void review_later() {
+  void inherit(tracked_call& call) const;
+  void enqueue(tracked_call& call);
+  void dequeue(const tracked_call& call);
+  void pause(tracked_call& call);
+  void forget(tracked_call& call);
+  void resume_deferred();
+  void begin_attempts();
+  [[nodiscard]] bool must_wait(const tracked_call& call) const;
+  void begin_attempt(tracked_call& call);
+  void take_verdict(tracked_call* call, const report_ended& verdict);
+  void start_performer(tracked_call& call);
+  void set_outcome(tracked_call& call, stored_message&& message, bool is_reply);
+  void end_report_of_outcome(tracked_call& call, const result<call_result>& reply);
+  void advance(tracked_call& call);
+  void send_report(tracked_call& call, entity_task content);
+  void review_call(tracked_call& call);
+  void review_later();
+
+  actor_context<runner_messages> ctx_;
+  system_services* system_;
+  runner_settings settings_;
+  call_queue queue_;
+  attempt_slots slots_;
+  call_monitor monitor_;
+  std::map<std::string, tracked_call> calls_;  // by the key of their reminder
+  std::set<std::string> deferred_;             // they wait for something other than a slot
+  std::map<std::string, duration> claims_;     // of former owners, with their ends
+  std::uint64_t last_ticket_ = 0;              // of positions and reports
+  bool lacks_threads_ = false;                 // until an attempt ends, or until the next review
+};
+
+void call_table::take_offer(call_offer&& offer) {
+  const auto [found, is_new] = calls_.try_emplace(offer.reminder_key);
+  tracked_call& call = found->second;
+  const bool is_inherited = !offer.is_first && (is_new || call.offer.owner.has_ended());
+  const bool has_just_expired = offer.unanswered && !call.offer.unanswered;
+  call.offer = std::move(offer);
+  call.next_report_at = {};
+  if (is_inherited) {
+    inherit(call);
+  }
+  // The reports of a former owner may have failed until this offer was committed.
+  if (has_just_expired && call.may_run_elsewhere) {
+    call.listens_until = now() + listening_time;
+  }
+  if (call.is(call_phase::waiting) || call.is(call_phase::queued)) {
+    enqueue(call);
+  }
+  advance(call);
+  begin_attempts();
+  review_later();
+}
+
+// An attempt that overlaps another one is better than no attempt before the time limit.
+void call_table::inherit(tracked_call& call) const {
+  call.needs_note = call.offer.owner.is_sharded();
+  call.may_run_elsewhere = call.offer.owner.has_peers();
+  call.has_older_owner = false;
+  call.is_retry = call.is_retry || wall_time() - call.offer.began > young_call;
+  const bool has_time = call.offer.deadline - wall_time() > 2 * whole_ms(listening_time);
+  if (call.may_run_elsewhere && has_time) {
+    call.listens_until = now() + listening_time;
+  }
+}
+
+void call_table::take_notice(const call_notice& notice) {
+  if (notice.news == call_news::runs_elsewhere) {
+    claims_[notice.reminder_key] = now() + claim_time;
+    review_later();
+  } else if (tracked_call* const call = find(notice.reminder_key)) {
+    forget(*call);
+  }
+}
+
+// A call that is queued already keeps its ticket, but may have become urgent.
+void call_table::enqueue(tracked_call& call) {
+  if (call.is(call_phase::queued)) {
+    dequeue(call);
+  } else {
+    call.become(call_phase::queued);
+    call.position.rank.second = ++last_ticket_;
+    call.trace = current_trace;
+  }
+  const bool is_urgent =
+      call.offer.deadline - wall_time() <= near_limit + whole_ms(options().timeout);
+  call.position.rank.first = is_urgent ? call.offer.deadline : 0;
+  call.position.lane = call.is_retry ? (is_urgent ? call_lane::urgent_retry : call_lane::retry)
+                                     : (is_urgent ? call_lane::urgent_first : call_lane::first);
+  if (queue_.size(call.position.lane) < calls_of_a_lane_max) {
+    queue_.add(call.position, call.offer.reminder_key);
+  } else {
+    pause(call);
+  }
+}
+
+void call_table::dequeue(const tracked_call& call) {
+  if (call.is(call_phase::queued)) {
+    queue_.remove(call.position);
+    deferred_.erase(call.offer.reminder_key);
+  }
+}
+
+void call_table::pause(tracked_call& call) {
+  dequeue(call);
+  call.become(call_phase::waiting);
+  call.offer.call = {};
+}
+
+void call_table::forget(tracked_call& call) {
+  dequeue(call);
+  call.become(call_phase::stored);
+  monitor_.forget(call.offer);
+  calls_.erase(calls_.find(call.offer.reminder_key));
+}
+
+// Suspects come last, because each of them stops all other noted attempts.
+void call_table::resume_deferred() {
+  const std::set<std::string> resumed = std::exchange(deferred_, {});
+  for (const bool are_suspects : {false, true}) {
+    for (const std::string& key : resumed) {
+      if (const tracked_call& call = calls_.at(key); call.is_suspect == are_suspects) {
+        queue_.add(call.position, key);
+      }
+    }
+    begin_attempts();
+  }
+}
+
+void call_table::begin_attempts() {
+  // A stop that begins now must not miss an attempt.
+  const node_calls::guard stop_delay = system_->calls.delay_stop();
+  while (!lacks_threads_) {
+    const std::optional<std::string> key = queue_.take(slots_.occupied());
+    if (!key) {
+      return;
+    }
+    tracked_call& call = calls_.at(*key);
+    call.may_be_attempted(wall_time()) ? begin_attempt(call) : pause(call);
+  }
+}
+
+bool call_table::must_wait(const tracked_call& call) const {
+  const bool is_for_next_owner =
+      system_->calls.is_stopping() && call.offer.deadline - wall_time() > hand_off_time;
+  return is_for_next_owner || awaits_former_owner(call) || call.note ||
+         call.offer.owner.lacks_lease();
+}
+
+void call_table::begin_attempt(tracked_call& call) {
+  const bool waits = must_wait(call);
+  node_calls::guard turn;
+  if (call.needs_note && !waits) {
+    turn = system_->calls.try_noted_attempt(call.is_suspect);
+  }
+  if (waits || (call.needs_note && turn == nullptr)) {
+    deferred_.size() < calls_of_a_lane_max ? (void)deferred_.insert(call.offer.reminder_key)
+                                           : pause(call);
+    return;
+  }
+  try {
+    call.attempt = slots_.reserve(call.offer, call.position.lane);
+  } catch (const error& failure) {
+    lacks_threads_ = true;
+    monitor_.lacks_thread(call.offer, std::string(detail_of(failure)));
+    queue_.add(call.position, call.offer.reminder_key);
+    return;
+  }
+  call.become(call_phase::running);
+  if (!call.needs_note) {
+    start_performer(call);
+    return;
+  }
+  call.note = {std::move(turn), system_->calls.delay_stop(),
+               now() + options().timeout + turn_beyond_timeout};
+  send_report(call, attempt_task{.step = call.is_suspect ? attempt_step::begins_alone
+                                                         : attempt_step::begins});
+}
+
+// `call` is null if it has ended meanwhile. A report that has failed may have stored its note.
+void call_table::take_verdict(tracked_call* call, const report_ended& verdict) {
+  const bool is_running = call != nullptr && call->is(call_phase::running);
+  const errc answer = verdict.reply ? verdict.reply->failure : errc::unavailable;
+  if (is_running && answer == errc{} && call->may_be_attempted(wall_time()) &&
+      !awaits_former_owner(*call)) {
+    start_performer(*call);
+    return;
+  }
+  (void)slots_.release(verdict.attempt);
+  if (!is_running || !call->note) {
+    return;
+  }
+  if (answer == errc::would_block) {
+    call->is_suspect = true;
+    call->note.reset();
+    enqueue(*call);
+  } else if (answer == errc{} || !verdict.reply) {
+    call->note->end = attempt_step::withdrawn;
+    enqueue(*call);
+  } else {  // it is closed or held, so the next review forgets it
+    call->note.reset();
+    call->offer.valid_until = 0;
+    pause(*call);
+  }
+}
+
+void call_table::start_performer(tracked_call& call) {
+  call.is_retry = true;
+  call.open_attempts.insert(call.attempt);
+  {
+    const trace_switch traced(call.trace);
+    slots_.start(call.attempt, std::exchange(call.offer.call, {}), settings_.prefix);
+  }
+  if (settings_.function->blocks && !ctx_.timers().is_set("timeout")) {
+    const trace_switch untraced;
+    ctx_.timers().once("timeout", timeouts_review{}, options().timeout);
+  }
+}
+
+void call_table::end_attempt(attempt_ended&& ended) {
+  const attempt_slots::attempt attempt = slots_.release(ended.attempt);
+  lacks_threads_ = false;
+  tracked_call* const call = find(attempt.reminder_key);
+  if (call == nullptr && ended.outcome) {
+    monitor_.reply_came_too_late(attempt);
+  } else if (call != nullptr) {
+    call->open_attempts.erase(ended.attempt);
+    const bool is_last = ended.attempt == call->attempt;
+    if (is_last && call->note) {
+      call->note->end = attempt_step::ended;
+      call->needs_note = false;
+      call->is_suspect = false;
+    }
+    if (ended.outcome) {
+      set_outcome(*call, std::move(*ended.outcome), true);
+    } else if (!attempt.is_abandoned) {
+      monitor_.attempt_failed(call->offer, ended.failure);
+    }
+    if (is_last && call->is(call_phase::running)) {
+      pause(*call);
+    }
+    advance(*call);
+  }
+  begin_attempts();
+}
+
+// A reply replaces an `unanswered` that is not stored yet.
+void call_table::set_outcome(tracked_call& call, stored_message&& message, bool is_reply) {
+  if (!call.outcome || (is_reply && !call.outcome->is_reply)) {
+    dequeue(call);
+    call.outcome = {std::move(message), system_->calls.delay_stop(), is_reply};
+    call.offer.call = {};
+    call.next_report_at = {};
+    call.become(call_phase::replied);
+  }
+}
+
+// Ends a call at its time limit, and sends the report that is due.
+void call_table::advance(tracked_call& call) {
+  if (call.offer.unanswered && !call.outcome && !awaits_former_owner(call) &&
+      !call.offer.owner.has_ended()) {
+    set_outcome(call, stored_message(*call.offer.unanswered), false);
+  }
+  if (call.open_report != 0 || now() < call.next_report_at) {
+    return;
+  }
+  if (call.outcome) {
+    send_report(call, outcome_task{call.offer.reminder_key, call.outcome->message});
+  } else if (call.note && call.note->end) {
+    send_report(call, attempt_task{.step = *call.note->end});
+  }
+}
+
+void call_table::send_report(tracked_call& call, entity_task content) {
+  std::optional<attempt_step> step;
+  if (auto* const attempt = std::get_if<attempt_task>(&content)) {
+    attempt->reminder_key = call.offer.reminder_key;
+    attempt->process = call.offer.owner.process();
+    step = attempt->step;
+  }
+  const std::uint64_t report = ++last_ticket_;
+  if (step != attempt_step::continues) {
+    call.open_report = report;
+  }
+  pending<call_result> reply = ctx_.await<call_result>([&](reply_to<call_result> done) {
+    settings_.send(call.offer.entity, {std::move(content), {}, std::move(done)});
+  });
+  ctx_.pipe_to_self(std::move(reply).within(report_timeout),
+                    [key = call.offer.reminder_key, report, step,
+                     attempt = call.attempt](result<call_result> given) {
+                      return report_ended{key, report, step, attempt, std::move(given)};
+                    });
+}
+
+void call_table::end_report(const report_ended& ended) {
+  tracked_call* call = find(ended.reminder_key);
+  if (ended.step == attempt_step::continues) {
+    if (call != nullptr && ended.reply) {
+      call->has_older_owner = ended.reply->failure == errc::bad_argument;
+    }
+    return;
+  }
+  call = call != nullptr && call->open_report == ended.report ? call : nullptr;
+  const bool had_note = call != nullptr && call->note;
+  if (call != nullptr) {
+    call->open_report = 0;
+    call->next_report_at = ended.reply ? duration() : now() + call_review_interval;
+  }
+  if (ended.step == attempt_step::begins || ended.step == attempt_step::begins_alone) {
+    take_verdict(call, ended);
+  } else if (call != nullptr && !ended.step) {
+    end_report_of_outcome(*call, ended.reply);
+  } else if (call != nullptr && ended.reply) {
+    call->note.reset();
+  }
+  if (tracked_call* const open = find(ended.reminder_key)) {
+    advance(*open);
+  }
+  had_note && !system_->calls.has_noted_attempts() ? resume_deferred() : begin_attempts();
+}
+
+void call_table::end_report_of_outcome(tracked_call& call, const result<call_result>& reply) {
+  const bool is_reply = call.outcome && call.outcome->is_reply;
+  const bool is_stored =
+      reply ? reply->failure == errc{} : reply.error() == errc::no_reply && call.has_older_owner;
+  if (is_stored) {
+    if (!is_reply && reply && reply->has_existed) {  // no other outcome has come first
+      monitor_.ended_unanswered(call.offer);
+    }
+    forget(call);
+    return;
+  }
+  if (reply) {
+    call.next_report_at = now() + refused_outcome_pause;
+  }
+  if (is_reply) {
+    monitor_.outcome_not_stored(call.offer,
+                                reply ? reply->reason : std::string(to_string(reply.error())));
+  }
+}
+
+void call_table::review_call(tracked_call& call) {
+  const bool is_surplus = call.is(call_phase::waiting) && calls_.size() > known_calls_max;
+  if (call.is_idle() &&
+      (!call.has_valid_offer(wall_time()) || (is_surplus && !call.offer.unanswered))) {
+    forget(call);
+    return;
+  }
+  if (call.note) {
+    // Neither an orderly stop nor a hung attempt may look like a crash.
+    const bool is_overdue = now() >= call.note->turn_ends_at;
+    if ((is_overdue || system_->calls.is_stopping()) && !call.note->end) {
+      call.note->end = attempt_step::withdrawn;
+    }
+    if (is_overdue) {
+      call.note->turn.reset();
+    }
+  }
+  const bool is_in_time =
+      call.is(call_phase::running) && now() < slots_.attempts().at(call.attempt).times_out_at;
+  if ((is_in_time || call.is(call_phase::replied)) && call.offer.owner.has_ended()) {
+    send_report(call, attempt_task{.step = attempt_step::continues});
+  }
+  advance(call);
+}
+
+void call_table::review() {
+  std::erase_if(claims_, [time = now()](const auto& each) { return each.second <= time; });
+  for (auto each = calls_.begin(); each != calls_.end();) {
+    review_call((each++)->second);
+  }
+  lacks_threads_ = false;
+  resume_deferred();
+  review_timeouts();
+  monitor_.publish(calls_, slots_);
+  if (!calls_.empty() || !claims_.empty() || !slots_.attempts().empty()) {
+    review_later();
+  }
+}
+
+void call_table::review_timeouts() {
+  const duration time = now();
+  duration next = duration::max();
+  for (const auto& [number, each] : slots_.attempts()) {
+    if (!each.thread || each.is_abandoned) {
+      continue;
+    }
+    if (time < each.times_out_at) {
+      next = std::min(next, each.times_out_at);
+      continue;
+    }
+    const bool is_abandoned = slots_.abandon(number);
+    if (tracked_call* const call = find(each.reminder_key);
+        call != nullptr && call->is(call_phase::running)) {
+      monitor_.attempt_hangs(call->offer, is_abandoned);
+      if (is_abandoned) {
+        pause(*call);
+      }
+    }
+  }
+  if (next != duration::max()) {
+    ctx_.timers().once("timeout", timeouts_review{}, next - time);
+  }
+  begin_attempts();
+}
+
+void call_table::review_later() {
+  if (!ctx_.timers().is_set("review")) {
     const trace_switch untraced;
     ctx_.timers().once("review", calls_review{}, call_review_interval);
   }
-
-  void begin_attempts() {
-    for (; running_ < options().at_once && !waiting_.empty(); waiting_.pop_front()) {
-      known_call& next = calls_.at(waiting_.front());
-      next.running_since = now();
-      const bool is_valid = next.running_since < next.offer.valid_until;
-      if (is_valid && settings_.function->blocks && !has_thread_for(next)) {
-        return;
-      }
-      attempt_order order{waiting_.front(), std::exchange(next.offer.call, {})};
-      next.state = is_valid ? phase::running : phase::paused;
-      if (next.state == phase::paused) {
-        continue;
-      }
-      ++running_;
-      const trace_switch traced(next.trace);
-      if (settings_.function->blocks) {
-        next.thread = idle_threads_.back();
-        idle_threads_.pop_back();
-        next.thread->tell(std::move(order));
-      } else {
-        run_attempt(*settings_.function, order, actor(), ctx_.self());
-      }
-    }
-  }
-
-  // Without a thread, the call waits until an attempt ends, or until the next review.
-  [[nodiscard]] bool has_thread_for(known_call& call) {
-    if (idle_threads_.empty() && !lacks_threads_) {
-      try {
-        idle_threads_.push_back(start_thread());
-      } catch (const error& failure) {
-        lacks_threads_ = true;
-        report(call, "a call waits for a thread", std::string(detail_of(failure)));
-      }
-    }
-    return !idle_threads_.empty();
-  }
-
-  [[nodiscard]] actor_ref<attempt_order> start_thread() {
-    auto attempting = behaviors::receive<attempt_order>(
-        [function = settings_.function, runner = ctx_.self()](actor_context<attempt_order>& ctx,
-                                                              const attempt_order& order) {
-          cell* const self = ref_access::get(ctx.self()).actor;
-          run_attempt(*function, order, self, runner);
-          return behaviors::same;
-        });
-    return ref_access::make<attempt_order>(
-        spawn_own_child(actor(), std::move(attempting), {},
-                        {.dispatcher = dispatcher::blocking, .may_share_workers = false}));
-  }
-
-  // The log has only the first trouble of a call.
-  void report(known_call& call, std::string_view text, const std::string& reason) const {
-    system_of(actor())->measures.stuck_work.note(
-        {settings_.prefix + call.offer.entity, item_of_reminder(call.offer.reminder_key)}, reason);
-    if (!std::exchange(call.is_logged, true)) {
-      log_limited(*system_of(actor()), settings_.meter->log, log_level::warning, text,
-                  {{"entity", settings_.prefix + call.offer.entity},
-                   {"item", item_of_reminder(call.offer.reminder_key)},
-                   {"message", settings_.function->name},
-                   {"reason", reason}});
-    }
-  }
-
-  actor_context<runner_messages> ctx_;
-  runner_settings settings_;
-  std::map<std::string, known_call> calls_;  // by the key of their reminder
-  std::deque<std::string> waiting_;
-  std::uint32_t running_ = 0;
-  std::vector<actor_ref<attempt_order>> idle_threads_;
-  bool lacks_threads_ = false;  // a thread has failed to start since the last review
-};
+}
 
 }  // namespace
 
-performer::performer(std::string_view call_name, const call_options& chosen, bool is_blocking)
-    : name(call_name), options(chosen), blocks(is_blocking) {
-  const std::uint32_t most = blocks ? blocking_attempts_max : attempts_max;
-  reject_if(options.at_once == 0 || options.at_once > most,
-            "at_once of " + std::string(name) + " is " + std::to_string(options.at_once) +
-                "; allowed are 1 to " + std::to_string(most));
-  reject_if(options.timeout <= duration(),
-            "the timeout of " + std::string(name) + " must be positive");
-}
-
 behavior_base call_runner(runner_settings settings) {
-  return behaviors::setup<runner_messages>(
-      [settings = std::move(settings)](actor_context<runner_messages>& ctx) {
-        return behaviors::with_state<runner_messages>(
-            attempt_queue(ctx, settings), &attempt_queue::take_offer, &attempt_queue::end_attempt,
-            &attempt_queue::review);
-      });
+  using context = actor_context<runner_messages>;
+  return behaviors::setup<runner_messages>([settings = std::move(settings)](context& ctx) {
+    const auto table = std::make_shared<call_table>(ctx, settings);
+    return behaviors::receive<runner_messages>(
+        [table](call_offer m) { table->take_offer(std::move(m)); },
+        [table](const call_notice& m) { table->take_notice(m); },
+        [table](attempt_ended m) { table->end_attempt(std::move(m)); },
+        [table](const report_ended& m) { table->end_report(m); },
+        [table](calls_review /*m*/) { table->review(); },
+        [table](timeouts_review /*m*/) { table->review_timeouts(); });
+  });
 }
 
 void offer_call(const actor_handle& runner, call_offer offer) {
   ref_access::make<runner_messages>(runner).tell(std::move(offer));
+}
+
+void notify_runner(const actor_handle& runner, call_notice notice) {
+  ref_access::make<runner_messages>(runner).tell(std::move(notice));
 }
 
 }  // namespace casty::detail

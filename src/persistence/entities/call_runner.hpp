@@ -1,5 +1,5 @@
 /// @file
-/// The actor that runs the attempts of one kind of call on a node, and limits their number.
+/// The actor that takes the calls of one performer on a node from their offer to their outcome.
 #pragma once
 
 #include <functional>
@@ -8,22 +8,14 @@
 
 #include "casty/core/behavior.hpp"
 #include "casty/persistence/calls.hpp"
+#include "persistence/entities/call_offer.hpp"
 #include "persistence/messages/wake_host.hpp"
 
 namespace casty::detail {
 
 struct call_meter;
 
-/// Permits one attempt. The runner ignores it while the call has an attempt, or waits for one.
-struct call_offer {
-  std::string reminder_key;
-  std::string entity;  // its id
-  stored_message call;
-  wall_ms began = 0;
-  wall_ms valid_until = 0;
-};
-
-/// Passes a call of the kind `outcome` to the entity with this id. It may be lost.
+/// Passes an outcome or a step of an attempt to the entity with this id. It may be lost.
 using outcome_sender = std::function<void(const std::string& id, open_task&& outcome)>;
 
 struct runner_settings {
@@ -35,5 +27,6 @@ struct runner_settings {
 
 [[nodiscard]] behavior_base call_runner(runner_settings settings);
 void offer_call(const actor_handle& runner, call_offer offer);
+void notify_runner(const actor_handle& runner, call_notice notice);
 
 }  // namespace casty::detail

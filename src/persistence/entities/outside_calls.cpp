@@ -5,12 +5,12 @@
 #include <cinttypes>
 #include <cstdint>
 #include <cstdio>
+#include <optional>
 #include <utility>
 
 #include "casty/persistence/calls.hpp"
 #include "casty/persistence/command_context.hpp"
-#include "persistence/entities/call_runner.hpp"
-#include "persistence/messages/noted_attempt.hpp"
+#include "persistence/entities/call_notes.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
@@ -20,8 +20,10 @@ namespace {
 // The jitter takes up to a fifth.
 constexpr wall_ms call_pause_min = 2500;
 constexpr wall_ms call_pause_max = 300'000;
-constexpr wall_ms offer_margin = 5000;  // for a wake-up that is late
-constexpr duration turn_of_suspect_call = duration::seconds(1);
+constexpr wall_ms offer_margin = 30'000;  // for a wake-up that is late
+// The last firing precedes the time limit by a tenth of that limit, within these bounds.
+constexpr wall_ms last_attempt_lead_min = 500;
+constexpr wall_ms last_attempt_lead_max = 60'000;
 
 // The platform's generator has a state of 64 bits, so two processes could share a stretch of it.
 std::string new_call_key(system_services& system, const std::string& entity, wall_ms now) {
@@ -36,7 +38,8 @@ std::string new_call_key(system_services& system, const std::string& entity, wal
 }  // namespace
 
 outside_call::outside_call(const entity_base& entity, std::string reminder_key, stored_call stored)
-    : instance_(entity.instance()),
+    : actor_(actor_of(entity)),
+      instance_(entity.instance()),
       reminder_key_(std::move(reminder_key)),
       stored_(std::move(stored)) {
   const std::size_t count = instance_ == nullptr ? 0 : instance_->kind->runners.size();
@@ -57,56 +60,56 @@ wall_ms outside_call::last_reply_at() const noexcept {
   return std::min(stored_.deadline, never_due - timeout) + timeout;
 }
 
-std::optional<stored_reminder> outside_call::unanswered_at(wall_ms now) const {
-  if (now < last_reply_at()) {
-    return std::nullopt;
-  }
-  const std::string key = reminder_key_.substr(call_prefix.size());
-  return stored_reminder{reminder_key_, own_performer().unanswered_of(stored_.call, key),
-                         stored_.began};
+stored_message outside_call::unanswered() const {
+  return own_performer().unanswered_of(stored_.call, reminder_key_.substr(call_prefix.size()));
 }
 
-wall_ms outside_call::offer(command_draft& draft, system_services& system, bool is_short) const {
-  const wall_ms now = draft.waker().now();
-  const wall_ms left = stored_.deadline - now;
-  wall_ms due = last_reply_at();
-  if (left > 0) {
-    wall_ms pause = std::clamp(is_short ? 0 : now - stored_.began, call_pause_min, call_pause_max);
-    pause -= static_cast<wall_ms>(system.platform.random->next() %
-                                  static_cast<std::uint64_t>(pause / 5));
-    due = pause < left ? now + pause : due;
-    const call_offer offered{reminder_key_, instance_->id, stored_.call, stored_.began,
-                             std::min(now + pause + offer_margin, stored_.deadline)};
-    const actor_handle runner = instance_->kind->runners[position_];
-    add_after_commit(draft,
-                     shared_function<void()>([runner, offered] { offer_call(runner, offered); }));
+// After the time limit, firings only repeat the request for the outcome.
+wall_ms outside_call::next_time(wall_ms now) const {
+  const bool is_over = now >= last_reply_at();
+  const wall_ms age = now - (is_over ? last_reply_at() : stored_.began);
+  wall_ms pause = std::clamp(age, call_pause_min, call_pause_max);
+  pause -= static_cast<wall_ms>(system_of(actor_)->platform.random->next() %
+                                static_cast<std::uint64_t>(pause / 5));
+  if (is_over) {
+    return now + pause;
   }
-  draft.set({reminder_key_, store_message(stored_), due});
-  return due;
+  const wall_ms lead = std::clamp((stored_.deadline - stored_.began) / 10, last_attempt_lead_min,
+                                  last_attempt_lead_max);
+  const wall_ms last_firing = stored_.deadline - lead;
+  return now + last_attempt_lead_min <= last_firing ? std::min(now + pause, last_firing)
+                                                    : last_reply_at();
 }
 
-// After a failure of the shard's owner, a note outlasts the attempt: see `noted_attempt`. The next
-// firing of the same process removes it.
-task<void> offer_again(outside_call call, wall_ms due, entity_state& state, command_batch& batch) {
+shared_function<void()> outside_call::offer(wall_ms now, wall_ms next_time, bool is_first) const {
+  const call_offer offered{
+      .reminder_key = reminder_key_,
+      .entity = instance_->id,
+      .call = stored_.call,
+      .began = stored_.began,
+      .valid_until = next_time + offer_margin,
+      .deadline = stored_.deadline,
+      .is_first = is_first,
+      .owner = call_owner(fencing_token_of(actor_)),
+      .unanswered = now >= last_reply_at() ? std::optional(unanswered()) : std::nullopt};
+  const actor_handle runner = instance_->kind->runners[position_];
+  return shared_function<void()>([runner, offered] { offer_call(runner, offered); });
+}
+
+void offer_again(entity_state& state, const stored_reminder& open) {
   entity_messages& messages = state.messages();
-  noted_attempt noted(state, batch, note_key_of_reminder(call.reminder_key()),
-                      attempt_note{.due = due, .message = call.stored().call.name});
-  if (noted_attempt::may_be_needed(messages, due)) {
-    const bool may_run = co_await noted.begin(due);
-    if (!may_run) {
-      co_return;
+  const outside_call call(state.entity(), open);
+  const wall_ms now = messages.waker().now();
+  const wall_ms next_time = call.next_time(now);
+  messages.add_action(call.offer(now, next_time, false));
+  stage_next_time(messages, open, next_time);
+}
+
+void notify_runners(const entity_base& entity, const call_notice& notice) {
+  if (entity.instance() != nullptr) {
+    for (const actor_handle& each : entity.instance()->kind->runners) {
+      notify_runner(each, notice);
     }
-  }
-  command_draft draft = messages.new_draft();
-  const wall_ms next_due = call.offer(draft, *system_of(state.log().actor()), noted.is_new());
-  messages.accept(draft);
-  if (noted.is_new()) {
-    noted.keep_for(next_due);
-  }
-  co_await batch.write_messages();
-  if (noted.is_new() && noted.is_suspect()) {
-    auto running_alone = sleeping(state.log().actor(), turn_of_suspect_call);
-    co_await running_alone;
   }
 }
 
@@ -122,8 +125,11 @@ std::string begin_call(entity_base& entity, stored_message&& call,
   const wall_ms deadline =
       time_limit ? now + std::max<wall_ms>(whole_ms(*time_limit), 1) : never_due;
   std::string key = new_call_key(system, entity.instance()->name, now);
-  (void)outside_call(entity, std::string(call_prefix) + key, {std::move(call), now, deadline})
-      .offer(draft, system, true);
+  const std::string reminder_key = std::string(call_prefix) + key;
+  const outside_call begun(entity, reminder_key, {std::move(call), now, deadline});
+  const wall_ms next_time = begun.next_time(now);
+  add_after_commit(draft, begun.offer(now, next_time, true));
+  draft.set({reminder_key, store_message(begun.stored()), next_time});
   return key;
 }
 
@@ -131,7 +137,12 @@ std::string begin_call(entity_base& entity, stored_message&& call,
 bool end_call(entity_base& entity, std::string_view key) {
   const std::string reminder_key = std::string(call_prefix).append(key);
   command_draft& draft = draft_of(entity);
-  return draft.cancel(reminder_key) || draft.changes(reminder_key);
+  if (draft.cancel(reminder_key)) {  // the program has sent this outcome itself
+    add_after_commit(draft, shared_function<void()>([&entity, reminder_key] {
+                       notify_runners(entity, {reminder_key, call_news::is_closed});
+                     }));
+  }
+  return draft.changes(reminder_key);
 }
 
 }  // namespace casty::detail

@@ -1,17 +1,17 @@
 /// @file
 /// The calls of an entity to the outside, from their command to their outcome.
 ///
-/// An open call is one reminder, so failovers, snapshots and exports need no code for it. Each
-/// firing sets it again, and offers the call to the runner of this node. A failed attempt therefore
-/// needs no message, and a former owner stops trying when its offer expires.
+/// An open call is stored as one reminder, so failovers, snapshots and exports need no code for it.
+/// Each firing offers the call to the runner of this node, and stores its next time. The runner
+/// tracks the attempts, and decides the outcome: see tracked_call.hpp.
 #pragma once
 
 #include <cstddef>
-#include <optional>
 #include <string>
 
 #include "casty/persistence/detail/entity_kind.hpp"
 #include "persistence/detail/command_batch.hpp"
+#include "persistence/entities/call_runner.hpp"
 
 namespace casty::detail {
 
@@ -24,27 +24,35 @@ class outside_call {
   outside_call(const entity_base& entity, const stored_reminder& reminder)
       : outside_call(entity, reminder.key, call_in(reminder)) {}
 
-  [[nodiscard]] const std::string& reminder_key() const noexcept { return reminder_key_; }
   [[nodiscard]] const stored_call& stored() const noexcept { return stored_; }
-  /// The reminder with the outcome, if no reply can come any more.
-  [[nodiscard]] std::optional<stored_reminder> unanswered_at(wall_ms now) const;
-  /// Sets the reminder, and offers the call after the commit. Returns the time of the reminder.
+  /// The time at which the last attempt has timed out.
+  [[nodiscard]] wall_ms last_reply_at() const noexcept;
+  /// The outcome for a call without a reply.
   ///
-  /// @param is_short  The pause does not grow with the age of the call.
-  wall_ms offer(command_draft& draft, system_services& system, bool is_short) const;
+  /// @throws  `casty::error` if the program cannot read the call.
+  [[nodiscard]] stored_message unanswered() const;
+  /// The time of the next firing. It has a random part.
+  [[nodiscard]] wall_ms next_time(wall_ms now) const;
+  /// Returns the action that offers the call, which must follow a commit.
+  ///
+  /// @throws  Like `unanswered`.
+  [[nodiscard]] shared_function<void()> offer(wall_ms now, wall_ms next_time, bool is_first) const;
 
  private:
   [[nodiscard]] const performer& own_performer() const noexcept;
-  [[nodiscard]] wall_ms last_reply_at() const noexcept;
 
+  cell* actor_;
   const entity_instance* instance_;
   std::string reminder_key_;
   stored_call stored_;
   std::size_t position_ = 0;  // of its performer
 };
 
-/// Handles the firing of the reminder, which was due at that time.
-[[nodiscard]] task<void> offer_again(outside_call call, wall_ms due, entity_state& state,
-                                     command_batch& batch);
+/// Handles the firing of an open call. A write must follow.
+///
+/// @throws  Like `outside_call` and its functions. It has then staged nothing.
+void offer_again(entity_state& state, const stored_reminder& open);
+/// Only the runner that knows the call reacts.
+void notify_runners(const entity_base& entity, const call_notice& notice);
 
 }  // namespace casty::detail

@@ -143,7 +143,7 @@ entity_work entity_messages::report(std::uint64_t list) {
   state_.list = 0;
   state_.announced = records.earliest_reminder();
   const auto poison = std::ranges::count_if(records.reminders(), [&records](const auto& each) {
-    return each.second.retry_at != 0 || records.held_until(each.second) != 0;
+    return each.second.retry_at != 0 || records.is_held(each.second);
   });
   return {waker_->next_work(), records.oldest_ticket(list),
           static_cast<std::uint32_t>(records.deliveries().size()),

@@ -52,13 +52,33 @@ struct operator_task {
 /// The `work_queue` of the entity may run a turn.
 struct turn_task {};
 
-/// The outcome of a call to an outside service.
+/// The outcome of a call to an outside service. The reply follows when the call is durably closed;
+/// its `has_existed` tells whether this task has closed it.
 struct outcome_task {
   std::string reminder_key = {};  // of the reminder that stores the open call
   stored_message message = {};
 };
 
-using entity_task = std::variant<delivery_task, receipt_task, erasure_task, wake_up_task,
-                                 publication_task, operator_task, turn_task, outcome_task>;
+/// Nodes exchange these numbers.
+enum class attempt_step : std::uint8_t {
+  /// The entity stores a note. It replies with would_block if the call is a suspect, and with
+  /// conflict if the call is closed or held.
+  begins = 1,
+  begins_alone = 2,  ///< the same for a suspect that has its turn
+  ended = 3,         ///< without a crash, so the call is no longer a suspect
+  withdrawn = 4,     ///< the note ends, but has proved nothing
+  continues = 5,     ///< on a former owner, so the new owner waits
+};
+
+/// A runner tells the entity about an attempt of its call.
+struct attempt_task {
+  std::string reminder_key = {};
+  attempt_step step = attempt_step::begins;
+  std::uint64_t process = 0;  // of the runner: see `wake_host::process`
+};
+
+using entity_task =
+    std::variant<delivery_task, receipt_task, erasure_task, wake_up_task, publication_task,
+                 operator_task, turn_task, outcome_task, attempt_task>;
 
 }  // namespace casty::detail

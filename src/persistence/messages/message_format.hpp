@@ -105,7 +105,10 @@ struct attempt_note {
   std::string message = {};   // the name of its type
   std::uint64_t process = 0;  // that has begun an attempt; 0: the message is held, or was
   std::uint32_t crashes = 0;  // in noted attempts
-  wall_ms held_until = 0;
+  wall_ms held_until = 0;     // also the end of the pause of a large call, which is no hold
+
+  /// The first crash has left no note, so this is the third one.
+  [[nodiscard]] bool proves_poison() const noexcept { return crashes >= 2; }
 };
 /// Begins the keys of notes. Reminders of users cannot have it.
 inline constexpr std::string_view note_prefix{"\0casty.note/", 12};
@@ -117,7 +120,7 @@ inline constexpr std::string_view note_prefix{"\0casty.note/", 12};
 [[nodiscard]] attempt_note note_in(const stored_reminder& stored);
 
 /// An open call to the outside is a reminder with this message. Each firing offers the call to its
-/// runner, and sets the reminder again. An outcome that cannot be handled takes its place.
+/// runner, and stores its next time. An outcome that cannot be handled takes its place.
 struct stored_call {
   static constexpr fixed_name stored_name{"casty.call"};
 

@@ -20,6 +20,10 @@ wall_ms message_records::held_until(const stored_reminder& reminder) const {
   return found != notes_.end() && found->second.due == reminder.due ? found->second.held_until : 0;
 }
 
+bool message_records::is_held(const stored_reminder& reminder) const {
+  return held_until(reminder) != 0 && notes_.at(note_key_of_reminder(reminder.key)).proves_poison();
+}
+
 void message_records::add(const stored_delivery& delivery) {
   const std::uint64_t index = delivery.number.index;
   if (!deliveries_.emplace(index, delivery).second) {

@@ -29,8 +29,8 @@ class message_records {
   [[nodiscard]] const reminder_table& reminders() const noexcept { return reminders_; }
   /// By their key. They are not among the reminders, and count toward no limit.
   [[nodiscard]] const std::map<std::string, attempt_note>& notes() const noexcept { return notes_; }
-  /// 0 unless the reminder is held after crashes.
-  [[nodiscard]] wall_ms held_until(const stored_reminder& reminder) const;
+  /// Whether the reminder is held after crashes.
+  [[nodiscard]] bool is_held(const stored_reminder& reminder) const;
   [[nodiscard]] wall_ms fires_at(const stored_reminder& reminder) const {
     return std::max(reminder.fires_at(), held_until(reminder));
   }
@@ -86,6 +86,7 @@ class message_records {
     wall_ms next_attempt = 0;
   };
 
+  [[nodiscard]] wall_ms held_until(const stored_reminder& reminder) const;
   void end_reminder(const std::string& key);
   void add(const stored_delivery& delivery);
   void remove_delivery(std::uint64_t index, wall_ms now);

@@ -10,17 +10,16 @@ namespace casty::detail {
 
 namespace {
 
-constexpr std::uint32_t crashes_of_a_hold = 2;  // and the first one, which has left no note
 constexpr wall_ms first_hold = 3'600'000;
 constexpr std::uint32_t hold_doublings_max = 8;
 constexpr duration suspect_turn_max = duration::seconds(30);
+
+}  // namespace
 
 bool predates_failure(const entity_messages& messages, wall_ms due) noexcept {
   const wake_host* const shard = messages.waker().shard();
   return shard != nullptr && shard->follows_failure() && due <= shard->owned_since();
 }
-
-}  // namespace
 
 bool noted_attempt::may_be_needed(const entity_messages& messages, wall_ms due) noexcept {
   return predates_failure(messages, due) ||
@@ -42,20 +41,17 @@ task<bool> noted_attempt::begin(wall_ms due) {
   // A note of this process has survived a failed write, and no crash.
   const std::uint64_t process = messages.waker().shard()->process();
   if (note_.process != 0 && note_.process != process) {
-    if (++note_.crashes >= crashes_of_a_hold) {
-      co_await hold();
+    auto counting = count_crash(*state_, *batch_, key_, note_, never_due);
+    const bool is_held = co_await counting;
+    if (is_held) {
       co_return false;
     }
-    messages.write_log(
-        log_level::warning, "a process has ended during a stored message, which now runs alone",
-        {{"entity", state_->log().id()}, {"item", item()}, {"message", note_.message}});
   }
   if (note_.crashes != 0) {
     co_await wait_for_turn();
   }
   if (std::exchange(note_.process, process) != process) {
     note_.held_until = 0;
-    is_new_ = true;
     co_await store_note();
   }
   co_return true;
@@ -70,35 +66,40 @@ task<void> noted_attempt::end(bool has_failed) {
   return batch_->write();
 }
 
-void noted_attempt::keep_for(wall_ms due) {
-  note_.due = due;
-  state_->messages().stage(as_reminder(key_, note_));
-}
-
 task<void> noted_attempt::store_note() {
   state_->messages().stage(as_reminder(key_, note_));
   return batch_->write_messages();
 }
 
-task<void> noted_attempt::hold() {
-  const entity_waker& waker = state_->messages().waker();
-  const wall_ms span =
-      first_hold << std::min(note_.crashes - crashes_of_a_hold, hold_doublings_max);
-  note_.process = 0;
-  note_.held_until = waker.now() + span;
-  co_await store_note();
-  waker.shard()->count_hold();
-  state_->messages().write_log(
+task<bool> count_crash(entity_state& state, command_batch& batch, std::string key,
+                       attempt_note& note, wall_ms latest_end) {
+  entity_messages& messages = state.messages();
+  const std::string item = key.substr(note_prefix.size());  // as `casty entity --work` names it
+  note.process = 0;
+  ++note.crashes;
+  if (!note.proves_poison()) {
+    messages.write_log(log_level::warning,
+                       "a process has ended during a stored message, which now runs alone",
+                       {{"entity", state.log().id()}, {"item", item}, {"message", note.message}});
+    co_return false;
+  }
+  const wall_ms span = first_hold << std::min(note.crashes - 2, hold_doublings_max);
+  note.held_until = std::min(messages.waker().now() + span, latest_end);
+  messages.stage(as_reminder(key, note));
+  co_await batch.write_messages();
+  messages.waker().shard()->count_hold();
+  messages.write_log(
       log_level::error,
       "a stored message is poison: processes have ended during it, so it is held; see casty entity "
       "--work",
-      {{"entity", state_->log().id()},
-       {"item", item()},
-       {"message", note_.message},
+      {{"entity", state.log().id()},
+       {"item", item},
+       {"message", note.message},
        {"hours", span / first_hold}});
-  event_stream(system_of(state_->log().actor()))
-      .publish(stored_message_failed{state_->log().id(), note_.message,
+  event_stream(system_of(state.log().actor()))
+      .publish(stored_message_failed{state.log().id(), note.message,
                                      "processes have ended during it, so it is held"});
+  co_return true;
 }
 
 // A future keeps the place, so that it also ends while the handler blocks its thread.

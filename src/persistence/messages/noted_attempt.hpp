@@ -36,18 +36,8 @@ class noted_attempt {
   /// Call it after the handler. It waits for the commit, or removes the note.
   [[nodiscard]] task<void> end(bool has_failed);
 
-  // For an attempt that runs outside of the entity, and so outlasts the commit.
-  /// Whether `begin` has stored the note. Otherwise this process has survived an earlier attempt.
-  [[nodiscard]] bool is_new() const noexcept { return is_new_; }
-  [[nodiscard]] bool is_suspect() const noexcept { return turn_.has_value(); }
-  /// Adds the note to the next write again, for the next time of its reminder.
-  void keep_for(wall_ms due);
-
  private:
-  /// As `casty entity --work` names it.
-  [[nodiscard]] std::string item() const { return key_.substr(note_prefix.size()); }
   [[nodiscard]] task<void> store_note();
-  [[nodiscard]] task<void> hold();
   [[nodiscard]] task<void> wait_for_turn();
 
   entity_state* state_;
@@ -55,7 +45,13 @@ class noted_attempt {
   std::string key_;
   attempt_note note_;
   std::optional<reply_to<bool>> turn_;  // of a suspect
-  bool is_new_ = false;
 };
+
+/// Whether work that was due at that time may have crashed the former owner of its shard.
+[[nodiscard]] bool predates_failure(const entity_messages& messages, wall_ms due) noexcept;
+/// Counts the crash of the process that has left the note with this key. If that proves the message
+/// to be poison, it stores a hold, which ends by `latest_end`, and returns true.
+[[nodiscard]] task<bool> count_crash(entity_state& state, command_batch& batch, std::string key,
+                                     attempt_note& note, wall_ms latest_end);
 
 }  // namespace casty::detail

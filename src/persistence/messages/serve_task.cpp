@@ -3,6 +3,7 @@
 #include <string>
 
 #include "core/error_detail.hpp"
+#include "persistence/entities/call_notes.hpp"
 #include "persistence/messages/stored_work.hpp"
 #include "persistence/messages/work_orders.hpp"
 
@@ -75,6 +76,9 @@ task<behavior_base> serve_task(entity_state& state, command_batch& batch, work_q
   end_request(state.log().actor());
   if (posted != nullptr && posted->is<receipt_task, erasure_task, operator_task>()) {
     return serve_at_once(state, batch, *posted);
+  }
+  if (posted != nullptr && posted->is<attempt_task>()) {
+    return take_attempt_step(state, batch, *posted);
   }
   if (posted == nullptr || posted->is<wake_up_task>()) {
     state.messages().waker().work_begins();  // the actor may resume after a failure

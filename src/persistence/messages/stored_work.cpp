@@ -67,9 +67,11 @@ class work_turn {
   [[nodiscard]] task<void> continue_wake_up(work_queue::wake_up& open);
   [[nodiscard]] task<void> fire(message_readers readers, stored_reminder reminder);
   [[nodiscard]] task<void> postpone(stored_reminder reminder, const std::string& reason);
-  [[nodiscard]] task<void> continue_call(message_readers readers, stored_reminder reminder);
+  [[nodiscard]] task<void> continue_call(stored_reminder reminder);
   [[nodiscard]] task<void> take_outcome(const open_task& posted);
-  [[nodiscard]] task<void> apply_outcome(message_readers readers, stored_reminder outcome);
+  [[nodiscard]] task<journal_status> apply_outcome(message_readers readers,
+                                                   stored_reminder outcome);
+  void confirm(const open_task& posted, const call_result& receipt) const;
   [[nodiscard]] task<void> end_wake_up(const work_queue::wake_up& open);
   void report(const work_queue::wake_up& open) const;
 
@@ -173,12 +175,16 @@ task<void> work_turn::receive(const open_task& posted) {
   }
   if (status.failed()) {
     report_poison(delivery.message, "from " + delivery.mark.sender, status.detail, false);
-    posted.reply_to.tell({status.failure, status.detail});
-  } else if (batch_->is_open()) {
-    messages_->add_action(
-        shared_function<void()>([receipt = posted.reply_to] { receipt.tell({}); }));
+  }
+  confirm(posted, {status.failure, status.detail});
+}
+
+void work_turn::confirm(const open_task& posted, const call_result& receipt) const {
+  if (receipt.failure == errc{} && batch_->is_open()) {
+    messages_->add_action(shared_function<void()>(
+        [to = posted.reply_to, receipt] { to.tell(call_result(receipt)); }));
   } else {
-    posted.reply_to.tell({});
+    posted.reply_to.tell(call_result(receipt));
   }
 }
 
@@ -226,37 +232,48 @@ task<void> work_turn::postpone(stored_reminder reminder, const std::string& reas
   return batch_->write_messages();
 }
 
-task<void> work_turn::continue_call(message_readers readers, stored_reminder reminder) {
-  std::optional<outside_call> call;
-  std::optional<stored_reminder> outcome;
+task<void> work_turn::continue_call(stored_reminder reminder) {
   try {
-    outcome = call.emplace(state_->entity(), reminder).unanswered_at(waker().now());
+    offer_again(*state_, reminder);
   } catch (...) {
     return postpone(std::move(reminder), current_failure().detail);
   }
-  return outcome ? apply_outcome(readers, std::move(*outcome))
-                 : offer_again(std::move(*call), reminder.due, *state_, *batch_);
+  return batch_->write_messages();
 }
 
-// A reply counts only while its call is open.
+// An outcome counts only while its call is open. Its runner repeats it until it is confirmed.
 task<void> work_turn::take_outcome(const open_task& posted) {
   const auto& ended = std::get<outcome_task>(posted.content);
   const auto found = records().reminders().find(ended.reminder_key);
-  if (found != records().reminders().end() && is_open_call(found->second)) {
+  journal_status status;
+  const bool is_open = found != records().reminders().end() && is_open_call(found->second);
+  if (is_open) {
     const stored_reminder outcome{found->first, ended.message, call_in(found->second).began};
     auto applying = apply_outcome(
         posted.readers.empty() ? state_->entity().commands().reminders : posted.readers, outcome);
-    co_await applying;
+    status = co_await applying;
   }
+  confirm(posted, {status.failure, status.detail, is_open});
 }
 
 // The outcome runs like a reminder. It is stored only if its handler fails, or may end the process.
-task<void> work_turn::apply_outcome(message_readers readers, stored_reminder outcome) {
-  if (noted_attempt::may_be_needed(*messages_, outcome.due)) {
+// One that is too large for that stays with its runner, and the result is its handler's failure.
+task<journal_status> work_turn::apply_outcome(message_readers readers, stored_reminder outcome) {
+  if (state_->log().check_size({}, bytes_of(outcome) + command_batch::full_bytes).failed()) {
+    command_draft draft = messages_->new_draft();
+    (void)draft.cancel(outcome.key);
+    const journal_status status = co_await handle(readers, outcome.message, draft);
+    if (status.failed()) {
+      report_poison(outcome.message, item_of_reminder(outcome.key), status.detail, false);
+    }
+    co_return status;
+  }
+  if (predates_failure(*messages_, outcome.due)) {
     messages_->stage(outcome);
     co_await batch_->write_messages();
   }
   co_await fire(readers, std::move(outcome));
+  co_return journal_status();
 }
 
 const stored_reminder* work_turn::first_reminder(wall_ms due) const {
@@ -279,7 +296,7 @@ task<void> work_turn::continue_wake_up(work_queue::wake_up& open) {
   if (const stored_reminder* const first = first_reminder(began_at)) {
     const message_readers readers =
         open.tasks.empty() ? state_->entity().commands().reminders : open.tasks.front()->readers;
-    auto firing = is_open_call(*first) ? continue_call(readers, *first) : fire(readers, *first);
+    auto firing = is_open_call(*first) ? continue_call(*first) : fire(readers, *first);
     co_await firing;
   }
   if (is_last_behavior(next_)) {  // all is written, and no failure may cancel the end

@@ -22,11 +22,11 @@ struct work_item {
   /// delivery.
   std::string name = {};
   std::string message = {};   // its type
-  std::string state = {};     // waiting, unconfirmed, unanswered, failing or held
+  std::string state = {};     // waiting, unconfirmed, unanswered, failing, held or ended
   wall_ms time = 0;           // of the next attempt; for a delivery, when it was added
   wall_ms interval = 0;       // of a reminder
   std::string receiver = {};  // of a delivery
-  std::string reason = {};    // of its last failure, if the owner remembers that
+  std::string reason = {};    // of its last failure, if known; for "drop", the consequence
   shown_value content = {};   // only for "show"
 };
 

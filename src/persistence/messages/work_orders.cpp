@@ -12,6 +12,9 @@
 #include <vector>
 
 #include "casty/runtime/context.hpp"
+#include "core/error_detail.hpp"
+#include "persistence/entities/call_monitor.hpp"
+#include "persistence/entities/outside_calls.hpp"
 #include "persistence/messages/entity_view.hpp"
 #include "persistence/messages/work_listing.hpp"
 #include "runtime/services/system_services.hpp"
@@ -32,10 +35,10 @@ struct found_item {
 std::vector<std::vector<found_item>> items_of(const message_records& records) {
   std::vector<found_item> reminders;
   for (const auto& [key, each] : records.reminders()) {
-    const char* const state = records.held_until(each) != 0 ? "held"
-                              : each.retry_at != 0          ? "failing"
-                              : is_open_call(each)          ? "unanswered"
-                                                            : "waiting";
+    const char* const state = records.is_held(each) ? "held"
+                              : each.retry_at != 0  ? "failing"
+                              : is_open_call(each)  ? "unanswered"
+                                                    : "waiting";
     const std::string message = is_open_call(each) ? call_in(each).call.name : each.message.name;
     reminders.push_back(
         {{item_of_reminder(key), message, state, records.fires_at(each), each.interval}, &each});
@@ -101,6 +104,28 @@ void stage_drop(entity_messages& messages, const found_item& item) {
   messages.stage(draft.take_record());
 }
 
+// The outcome takes the place of the call, and is due at once. Returns the text for the operator.
+std::string stage_drop_of_call(entity_state& state, const found_item& item) {
+  entity_messages& messages = state.messages();
+  messages.add_action(shared_function<void()>([&state, key = item.reminder->key] {
+    notify_runners(state.entity(), {key, call_news::is_closed});
+  }));
+  std::string obstacle = "the dropped item was that outcome";
+  if (is_open_call(*item.reminder)) {
+    try {
+      const outside_call call(state.entity(), *item.reminder);
+      stored_reminder outcome{item.reminder->key, call.unanswered(), call.stored().began};
+      (void)read_message(state.entity().commands().reminders, outcome.message);
+      messages.stage(std::move(outcome));
+      return "The entity gets the outcome unanswered.";
+    } catch (const error& unreadable) {
+      obstacle = detail_of(unreadable);
+    }
+  }
+  stage_drop(messages, item);
+  return "The entity will get no outcome for this call: " + obstacle + '.';
+}
+
 stored_message content_of(const found_item& item) {
   if (item.reminder != nullptr) {
     return is_open_call(*item.reminder) ? call_in(*item.reminder).call : item.reminder->message;
@@ -108,10 +133,14 @@ stored_message content_of(const found_item& item) {
   return item.delivery != nullptr ? item.delivery->message : stored_message();
 }
 
-void add_reasons(work_listing& listing, const entity_log& log) {
+void add_reasons(work_listing& listing, entity_state& state) {
+  const entity_log& log = state.log();
   const stuck_reasons& reasons = system_of(log.actor())->measures.stuck_work;
   for (work_item& each : listing.items) {
-    if (each.state != "waiting") {
+    if (each.state == "unanswered" && state.entity().instance() != nullptr) {
+      each.reason = last_failure_of_call(*state.entity().instance()->kind->meter, each.name);
+    }
+    if (each.state != "waiting" && each.reason.empty()) {
       each.reason = reasons.find({log.id(), each.name});
     }
     if (each.state != "waiting" && each.state != "failing" && each.reason.empty()) {
@@ -163,7 +192,10 @@ task<void> carry_out_order(entity_state& state, command_batch& batch, const open
   }
   std::optional<found_item> named = list_items(messages.records(), order.item, view, listing);
   if (order.action == "list" || view) {
-    add_reasons(listing, state.log());
+    add_reasons(listing, state);
+    if (view && !messages.is_blank()) {
+      add_last_unanswered_call(*system_of(state.log().actor()), state.log().id(), listing);
+    }
     posted.reply_to.tell(result_with(listing));
     co_return;
   }
@@ -175,7 +207,11 @@ task<void> carry_out_order(entity_state& state, command_batch& batch, const open
   }
   const bool drops = order.action == "drop";
   const delivery_number sent = named->delivery ? named->delivery->number : delivery_number();
-  drops ? stage_drop(messages, *named) : stage_retry(messages, *named);
+  if (drops && named->reminder != nullptr && named->reminder->key.starts_with(call_prefix)) {
+    named->shown.reason = stage_drop_of_call(state, *named);
+  } else {
+    drops ? stage_drop(messages, *named) : stage_retry(messages, *named);
+  }
   co_await batch.write_messages();
   if (drops) {  // the wake list would count the item until its former time
     messages.waker().shard()->dropped(self_of(state.log().actor()), sent);

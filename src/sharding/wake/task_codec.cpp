@@ -37,6 +37,13 @@ struct task_encoder {
                         .mark = {.sender = std::move(ended.reminder_key)},
                         .message = std::move(ended.message)};
   }
+  // Release 0.5 refuses this order with bad_argument, because it has no action.
+  record operator()(attempt_task&& attempt) const {
+    return call_content{.kind = call_kind::order,
+                        .mark = {.sender = std::move(attempt.reminder_key)},
+                        .erasure_id = attempt.process,
+                        .epoch = static_cast<std::uint64_t>(attempt.step)};
+  }
   record operator()(const receipt_task& /*local*/) const { return {}; }
   record operator()(const wake_up_task& /*local*/) const { return {}; }
   record operator()(const turn_task& /*local*/) const { return {}; }
@@ -70,7 +77,14 @@ std::optional<entity_task> from_wire(std::string_view bytes) {
                               .epoch = content.epoch,
                               .label = std::move(content.message),
                               .values = std::move(content.values)};
-    case call_kind::order:  // the entity refuses an empty action, like any unknown one
+    case call_kind::order:
+      if (content.epoch != 0 &&
+          content.epoch <= static_cast<std::uint64_t>(attempt_step::continues)) {
+        return attempt_task{.reminder_key = std::move(content.mark.sender),
+                            .step = static_cast<attempt_step>(content.epoch),
+                            .process = content.erasure_id};
+      }
+      // The entity refuses an empty action, like any unknown one.
       return content.values.size() == 2 ? operator_task{content.values[0], content.values[1]}
                                         : operator_task{};
     case call_kind::outcome:

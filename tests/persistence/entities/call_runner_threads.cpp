@@ -37,7 +37,8 @@ class blocking_performer final : public detail::performer {
 TEST_CASE("persistence/entities/call_runner: calls wait while no thread can be started") {
   std::atomic<int> outcomes = 0;
   std::promise<void> finished;
-  const auto count = [&](const std::string& /*id*/, detail::open_task&& /*outcome*/) {
+  const auto count = [&](const std::string& /*id*/, const detail::open_task& outcome) {
+    outcome.reply_to.tell({});
     if (++outcomes == 2) {
       finished.set_value();
     }

@@ -1,0 +1,80 @@
+/// @file
+/// `attempt_slots`: the running attempts of one performer, and the threads on which they block.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "casty/persistence/calls.hpp"
+#include "persistence/entities/call_offer.hpp"
+#include "persistence/entities/call_queue.hpp"
+#include "runtime/services/node_calls.hpp"
+
+namespace casty::detail {
+
+struct attempt_ended {
+  std::uint64_t attempt = 0;
+  std::optional<stored_message> outcome = {};
+  std::string failure = {};
+};
+
+struct attempt_order {
+  std::uint64_t attempt = 0;
+  std::string key;    // for the service
+  std::string label;  // for observers
+  stored_message call;
+};
+
+/// An attempt may outlive its call, so it has a number of its own.
+///
+/// @thread  The thread of the runner.
+class attempt_slots {
+ public:
+  struct attempt {
+    std::string reminder_key;
+    std::string entity;
+    call_lane lane = call_lane::first;
+    node_calls::guard stop_delay;
+    std::optional<actor_ref<attempt_order>> thread = {};
+    duration times_out_at = duration::max();  // set at its start
+    bool is_abandoned = false;
+  };
+
+  attempt_slots(std::shared_ptr<const performer> function, const actor_ref<attempt_ended>& runner);
+
+  [[nodiscard]] const lane_counts& occupied() const noexcept { return occupied_; }
+  [[nodiscard]] const std::map<std::uint64_t, attempt>& attempts() const noexcept {
+    return attempts_;
+  }
+
+  /// Takes a slot, and returns the number of the attempt.
+  ///
+  /// @throws  `casty::error` if the performer needs another thread, and none can be started.
+  [[nodiscard]] std::uint64_t reserve(const call_offer& offer, call_lane lane);
+  /// Calls the performer. The runner then gets one `attempt_ended`.
+  ///
+  /// @param prefix  Of the name of the entity.
+  void start(std::uint64_t number, stored_message call, const std::string& prefix);
+  /// Frees the slot of a hung attempt. False if `abandoned_max` does not permit that.
+  [[nodiscard]] bool abandon(std::uint64_t number);
+  /// For an attempt that has ended, or has not started.
+  attempt release(std::uint64_t number);
+
+ private:
+  [[nodiscard]] actor_ref<attempt_order> take_thread();
+
+  std::shared_ptr<const performer> function_;
+  actor_ref<attempt_ended> runner_;
+  cell* actor_;
+  std::map<std::uint64_t, attempt> attempts_;
+  std::vector<actor_ref<attempt_order>> idle_threads_;
+  lane_counts occupied_ = {};
+  std::uint32_t abandoned_ = 0;
+  std::uint64_t last_number_ = 0;
+};
+
+}  // namespace casty::detail
