@@ -391,7 +391,11 @@ int erase_entity(const arguments& asked) {
 
 int execute_for_entity(const arguments& asked) {
   if (!asked.dropped.empty()) {
-    confirm(asked, "This removes " + asked.dropped + " from the entity, for good.");
+    confirm(asked, "This removes " + asked.dropped + " from the entity, for good." +
+                       (asked.dropped.starts_with("call:")
+                            ? " An open call then ends as unanswered, if the entity's protocol"
+                              " lists that outcome. Otherwise no outcome will come."
+                            : ""));
   }
   if (asked.shows_data || asked.lists_work || !asked.retried.empty() || !asked.dropped.empty()) {
     return tool::order_work(asked);

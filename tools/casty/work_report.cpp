@@ -162,6 +162,9 @@ int order_work(const arguments& asked) {
   } else {
     print((drops ? "Dropped " : "Retrying ") + work_field(items.at(0), "item") + ", a " +
           work_field(items.at(0), "message") + ".\n");
+    if (items.at(0).as_object().contains("reason") && !work_field(items.at(0), "reason").empty()) {
+      print(work_field(items.at(0), "reason") + '\n');
+    }
   }
   return exit_done;
 }
