@@ -55,18 +55,29 @@ struct Tree {
   std::string name;
   std::vector<Tree> children;
 };
-template <class Field>
-struct Carry {
-  Field field;
+struct CarryTrees {
+  std::map<std::string, Tree> field;
+  casty::reply_to<int> reply_to;
+};
+struct CarryRef {
+  casty::entity_ref<Counter> field;
+  casty::reply_to<int> reply_to;
+};
+struct CarryPointer {
+  std::unique_ptr<int> field;
+  casty::reply_to<int> reply_to;
+};
+struct CarryBoxes {
+  std::vector<Boxes> field;
   casty::reply_to<int> reply_to;
 };
 struct Constant {
   const casty::reply_to<int> reply_to;
 };
-static_assert(casty::detail::retried_by_default<Carry<std::map<std::string, Tree>>>);
-static_assert(casty::detail::retried_by_default<Carry<casty::entity_ref<Counter>>>);
-static_assert(!casty::detail::retried_by_default<Carry<std::unique_ptr<int>>>);
-static_assert(!casty::detail::retried_by_default<Carry<std::vector<Boxes>>>);
+static_assert(casty::detail::retried_by_default<CarryTrees>);
+static_assert(casty::detail::retried_by_default<CarryRef>);
+static_assert(!casty::detail::retried_by_default<CarryPointer>);
+static_assert(!casty::detail::retried_by_default<CarryBoxes>);
 static_assert(!casty::detail::retried_by_default<Constant>);
 
 namespace {
