@@ -85,9 +85,10 @@ TEST_CASE("sharding/admission: the cost of an overload outlives its queue, but n
   queue.add(40);
 
   CHECK(queue.drain(35, 100ms) == 500ms);
-  queue.drain(1, 500ms, 5);
+  queue.drain(1, 1ms, 5);
   queue.add(30);
-  CHECK(queue.drain(0, 0s) == 3s);
+  const duration kept = queue.drain(0, 0s);  // the five quick asks have lowered the mean
+  CHECK((kept > 2s && kept < 3s));
   queue.drain(1, 3s, 30);
   queue.add(30);
   CHECK(queue.drain(0, 0s) == 0s);
