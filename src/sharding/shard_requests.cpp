@@ -135,8 +135,8 @@ bool shard_requests::has_stood_for(std::uint32_t ticks) const noexcept {
          ticks_until(waiting_.front().request->deadline) - waiting_.front().ticks_left > ticks;
 }
 
-// Only a request that has reached its own deadline in this queue counts as expired. A caller that
-// has merely stopped waiting does not show an overload.
+// Only a request that has reached its own deadline counts as expired. A caller that has merely
+// stopped waiting does not show an overload.
 bool shard_requests::is_skipped(const open_request& waiting) {
   const repeated_request& request = *waiting.request;
   const bool has_waited = waiting.ticks_left != ticks_until(request.deadline);
@@ -266,8 +266,14 @@ void shard_requests::tick(std::uint64_t epoch) {
   std::ranges::for_each(open_, count_down, &decltype(open_)::value_type::second);
   std::ranges::for_each(refused_, count_down, &decltype(refused_)::value_type::second);
   std::ranges::for_each(waiting_, count_down);
-  if (!waiting_.empty() && waiting_.front().ticks_left == 0 && epoch != 0) {
-    (void)is_skipped(waiting_.front());  // late requests are skipped from now on
+  // The oldest request usually leaves the queue just before its deadline, and expires in flight.
+  if (!waiting_.empty() && epoch != 0) {
+    const open_request& oldest =
+        is_served && !open_.empty() && waiting_.front().ticks_left != 0 ? open_.begin()->second
+                                                                        : waiting_.front();
+    if (oldest.ticks_left == 0) {
+      (void)is_skipped(oldest);  // late requests are skipped from now on
+    }
   }
   std::erase_if(refused_, [](const auto& each) { return each.second.ticks_left == 0; });
   std::erase_if(by_entity_, [&](const auto& key) { return open_.at(key.second).ticks_left == 0; });

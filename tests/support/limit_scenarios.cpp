@@ -79,13 +79,16 @@ simulation::report run_standing_sender_queue(std::uint64_t seed) {
 
 simulation::report run_late_sender_queue(std::uint64_t seed) {
   service s;
+  s.options.skips_late = true;
   s.caller = std::nullopt;
   return s.run(seed, [&](cluster& c) {
     const duration began = c.now();
-    const tally& all = s.offer({2000, 16s, {.work_ms = 1, .occupies = true}, 1, 4s, true});
+    c[s.members].set_bandwidth(40'000);
+    const tally& all = s.offer({2500, 16s, {}, 1, 5s, true});
     c.run_for(16s);
+    const double link_capacity = all.replies_per_second(began + 1s, began + 4s);
     expect_share(c, "a queue at the sender keeps the goodput",
-                 all.replies_per_second(began + 12s, c.now()) / 1000, 0.7);
+                 all.replies_per_second(began + 12s, c.now()) / link_capacity, 0.7);
   });
 }
 

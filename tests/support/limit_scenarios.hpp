@@ -14,7 +14,7 @@ simulation::report run_client_limits(std::uint64_t seed);
 simulation::report run_full_sender_queue(std::uint64_t seed);
 /// An entity is so quick that its backlog forms in the queue of the sender.
 simulation::report run_standing_sender_queue(std::uint64_t seed);
-/// The same with an explicit `exactly_once`, which waits until it is late.
+/// Explicit `exactly_once` requests queue up behind a slow link, until they are late.
 simulation::report run_late_sender_queue(std::uint64_t seed);
 /// Large messages wait for a shard that has no owner yet.
 simulation::report run_waiting_bytes(std::uint64_t seed);
