@@ -12,6 +12,7 @@ import unittest
 RULES = pathlib.Path(__file__).resolve().parents[2] / "tools/monitoring/alerts.yml"
 BEGIN, END, LAST = 10, 30, 40  # minutes: of a fault, and of the series
 TYPE = '{entity_type="accounts"}'
+CALL = '{entity_type="orders",call="Charge"}'
 PERSIST = 'journal="main",operation="persist"'
 
 # Alert: its severity, and a series with its healthy and its faulty value. The values of GROWING
@@ -41,6 +42,8 @@ FAULTS = {
     "DeliveriesPileUp": ("warning", "deliveries_open" + TYPE, 1000, 1001),
     "PoisonMessages": ("warning", "poison_messages" + TYPE, 0, 1),
     "WakeListFails": ("critical", "wake_lists_failing" + TYPE, 0, 1),
+    "CallIsOld": ("warning", "call_oldest_seconds" + CALL, 300, 301),
+    "CallsUnanswered": ("warning", "calls_unanswered_total" + CALL, 0, 1),
     "DataOperationsPileUp": ("warning", 'data_operations_open{data="d"}', 50_000, 50_001),
     "QueueIsOld": ("warning", 'data_queue_age_seconds{data="d",name="jobs"}', 600, 601),
 }

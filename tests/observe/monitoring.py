@@ -234,7 +234,8 @@ class Prometheus(ObserverTest):
         manual = (ROOT / "docs/metrics.md").read_text()
         for name in re.findall(r"^# TYPE casty_(\w+)", metrics, re.MULTILINE):
             self.assertIn(f"`{name}`", manual)
-        self.assertLessEqual(set(re.findall(r"casty_\w+", RULES.read_text())), known)
+        # Only a node with performers has metrics of calls, so call_runner_processes.py checks them.
+        self.assertLessEqual(set(re.findall(r"casty_(?!call)\w+", RULES.read_text())), known)
 
         port = self.start_prometheus(node)
 

@@ -219,6 +219,23 @@ groups:
         annotations:
           summary: "A wake list of {{ $labels.entity_type }} cannot be read or written, so reminders and deliveries wait."
 
+      - alert: CastyCallIsOld
+        expr: >-
+          casty_call_oldest_seconds > 300
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A call {{ $labels.call }} of {{ $labels.entity_type }} has been open for over 5 minutes. casty top names its entity."
+
+      # A call with a short time limit never becomes old.
+      - alert: CastyCallsUnanswered
+        expr: >-
+          rate(casty_calls_unanswered_total[5m]) > 0
+        for: 0m
+        labels: {severity: warning}
+        annotations:
+          summary: "Calls {{ $labels.call }} of {{ $labels.entity_type }} have reached their time limit. The log has the reason."
+
       - alert: CastyDataOperationsPileUp
         expr: >-
           casty_data_operations_open > 50000
