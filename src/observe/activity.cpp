@@ -86,7 +86,7 @@ std::string messages_json(const interval& span) {
     const double rate = span.rate("casty_messages_handled_total", each.labels);
     const std::string& name = each.labels.front().second;
     if (detail::is_own_label(name)) {
-      own_load += load;
+      own_load += is_attempt_of_call(name) ? 0 : load;  // a performer waits for its service
       own_rate += rate;
     } else if (load + rate > 0) {
       types.emplace_back(load, rate, name);
@@ -103,8 +103,12 @@ std::string messages_json(const interval& span) {
   });
 }
 
+// Performers that wait for their service would hide the actors that are busy.
 std::string actors_json(detail::worker_pool& system, std::int64_t now) {
-  const auto ranking = system.measures.busiest.read(now);
+  auto ranking = system.measures.busiest.read(now);
+  std::erase_if(ranking.items, [](const auto& each) {
+    return is_attempt_of_call(detail::name_of_label(each.key.message));
+  });
   return json_array(at_most(ranked_max, ranking.items), [&](const auto& each) {
     const auto& [sampled, time] = each;
     const double load = std::min(static_cast<double>(time) / 1e9 / ranking.seconds, 1.0);
@@ -148,6 +152,26 @@ std::string stored_work_json(const detail::system_measures& measures) {
   return json_array(rows);
 }
 
+// One row for each performer that has open calls or hung attempts.
+std::string calls_json(const detail::system_measures& measures) {
+  std::vector<std::string> rows;
+  for (const auto& type : living(measures.hosted_types)) {
+    for (const detail::call_meter& each : type->calls) {
+      if (const std::int64_t hung = each.hung + each.abandoned; hung != 0 || each.open != 0) {
+        const double age = static_cast<double>(each.oldest_ms) / 1000;
+        rows.push_back(json_object({{"name", json_string(each.name)},
+                                    {"entity_type", json_string(type->type)},
+                                    {"open", std::to_string(each.open)},
+                                    {"queued", std::to_string(each.queued)},
+                                    {"hung", std::to_string(hung)},
+                                    {"oldest_entity", json_string(each.oldest_entity.get())},
+                                    {"oldest_seconds", json_number(age)}}));
+      }
+    }
+  }
+  return json_array(rows);
+}
+
 std::string json_of(const detail::loss_log& log, std::int64_t now) {
   return json_array(log.entries(), [now](const auto& each) {
     const std::int64_t age = std::max<std::int64_t>(now - each->last_at, 0);
@@ -186,6 +210,7 @@ std::string activity_json(detail::worker_pool& system, const reading& earlier,
        {"messages", messages_json(span)},
        {"actors", actors_json(system, later.taken_at)},
        {"stored_work", stored_work_json(system.measures)},
+       {"calls", calls_json(system.measures)},
        {"entity_types", entity_types_json(system.measures, later.taken_at)}});
 }
 

@@ -11,6 +11,8 @@
 #include "runtime/messaging/foreign_waits.hpp"
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/messaging/traced_messages.hpp"
+#include "runtime/services/node_calls.hpp"
+#include "runtime/state/own_messages.hpp"
 
 namespace casty::observe {
 
@@ -67,9 +69,20 @@ void describe_wait(detail::worker& worker, const cell& actor, actor_row& row) {
   row.activity += ", in " + std::string(rare.waiting.message->operations->name);
 }
 
+bool runs_attempt_of_call(const detail::worker& worker) noexcept {
+  const detail::message_operations* const type = detail::load(worker.stats.handling);
+  return type != nullptr && is_attempt_of_call(type->name);
+}
+
 }  // namespace
 
-std::string actor_row::shown_path() const { return path.substr(0, path.rfind('/') + 1) + name; }
+bool is_attempt_of_call(std::string_view message) noexcept {
+  return message == "attempt_order" && detail::is_own_label(message);
+}
+
+std::string actor_row::shown_path() const {
+  return is_performer ? name : path.substr(0, path.rfind('/') + 1) + name;
+}
 
 std::string json_of(const actor_row& row) {
   return json_object({{"path", json_string(row.path)},
@@ -154,13 +167,17 @@ std::optional<actor_row> blocker_of(detail::worker& worker) {
   actor_row row = named_row(worker.system, *running);
   const detail::message_operations* const type = detail::load(worker.stats.handling);
   row.state = "running";
-  row.activity = type == nullptr ? "starts or stops" : "handles " + std::string(type->name);
+  row.is_performer = row.name.starts_with(detail::performer_label);
+  row.activity = row.is_performer  ? "runs"
+                 : type == nullptr ? "starts or stops"
+                                   : "handles " + std::string(type->name);
   row.seconds = static_cast<double>(age) / 1e9;
   row.worker = worker.number;
   return row;
 }
 
 // A silent worker gets no message, because those of all later requests would pile up behind it.
+// The thread of a performer is silent from the start of its attempt.
 census_result take_census(detail::worker_pool& system, detail::census::visitor visit) {
   census_result result;
   const auto ended = std::make_shared<std::promise<void>>();
@@ -170,7 +187,8 @@ census_result take_census(detail::worker_pool& system, detail::census::visitor v
   const std::vector<detail::worker*> workers = system.all_workers();
   for (detail::worker* const each : workers) {
     const std::int64_t now = system.now().count();
-    if (each->stats.round_age(now) + each->inbox->overdue_ns(now) < silence_ns) {
+    if (each->stats.round_age(now) + each->inbox->overdue_ns(now) < silence_ns &&
+        !runs_attempt_of_call(*each)) {
       begin_census(shared, *each->inbox);
     } else {
       result.is_complete = result.is_complete && each->use != detail::worker_use::actors &&

@@ -16,6 +16,9 @@
 
 namespace casty::observe {
 
+/// True for the message within which a synchronous performer runs.
+[[nodiscard]] bool is_attempt_of_call(std::string_view message) noexcept;
+
 struct actor_row {
   detail::actor_key key = {};
   detail::actor_key parent = {};
@@ -30,10 +33,11 @@ struct actor_row {
   unsigned worker = 0;
   bool is_in_cycle = false;
   bool is_entity = false;
+  bool is_performer = false;
   bool awaits_journal = false;
   detail::awaited_reply awaited = {};
 
-  /// The path with the id of an entity.
+  /// The path with the id of an entity. A performer has only its name, with the call and entity.
   [[nodiscard]] std::string shown_path() const;
 };
 

@@ -63,13 +63,13 @@ std::vector<std::string> add_blocked_handlers(std::vector<finding>& to, detail::
     const bool is_shared = each->use == detail::worker_use::actors;
     const bool is_problem = is_shared || each->use == detail::worker_use::routing;
     // Calls wait elsewhere for a performer, and many of its threads may hang for the same reason.
-    const bool is_performer = row && row->name.starts_with(detail::performer_label);
+    const bool is_performer = row && row->is_performer;
     if (!row || age <= detail::stall_ns ||
         (is_performer ? !performers.insert(row->name.substr(0, row->name.find(" for '"))).second
                       : !is_problem && each->inbox->empty())) {
       continue;
     }
-    named.push_back(row->shown_path());
+    named.push_back(row->path.substr(0, row->path.rfind('/') + 1) + row->name);  // as in the log
     if (is_performer) {
       std::string text = "A " + row->name + " has not returned for " + seconds_text(age) + '.';
       if (is_problem) {
@@ -281,16 +281,16 @@ void add_old_calls(std::vector<finding>& to, const detail::hosted_meter& type) {
   for (const detail::call_meter& each : type.calls) {
     if (const std::int64_t hung = each.hung; hung != 0) {
       to.push_back({"hung_attempts",
-                    "Attempts of the call " + each.name + " of '" + type.type +
-                        "' hang beyond their timeout, and keep " + std::to_string(hung) +
-                        " of its slots, for example for '" + each.hung_entity.get() +
+                    "Attempts of the call " + each.name + " hang beyond their timeout, and keep " +
+                        std::to_string(hung) + " of its slots, for example for '" + type.type +
+                        '/' + each.hung_entity.get() +
                         "'. Set a timeout in the performer's client, or " +
                         (each.abandoned == 0 ? "set" : "raise") + " call_options::abandoned_max.",
                     each.queued != 0});
     }
     if (const std::int64_t age = each.oldest_ms; age >= old_call_ms) {
-      to.push_back({"old_call", "A call " + each.name + " of '" + each.oldest_entity.get() +
-                                    "' of '" + type.type + "' has had no reply for " +
+      to.push_back({"old_call", "A call " + each.name + " of '" + type.type + '/' +
+                                    each.oldest_entity.get() + "' has had no reply for " +
                                     std::to_string(age / 1000) +
                                     " s. casty entity --show has the reason."});
     }

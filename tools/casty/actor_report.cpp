@@ -164,6 +164,24 @@ std::string stored_work_text(const json::value& activity) {
                  *types, SIZE_MAX, row_of);
 }
 
+std::string calls_text(const json::value& activity) {
+  const json::value* const calls = activity.as_object().if_contains("calls");
+  if (calls == nullptr) {
+    return "";  // release 0.5 or earlier
+  }
+  const auto row_of = [](const json::value& call) -> row {
+    const double age = number_at(call, "oldest_seconds");
+    return {text_at(call, "name"),
+            text_at(call, "entity_type"),
+            amount_at(call, "open"),
+            amount_at(call, "queued"),
+            amount_at(call, "hung"),
+            age > 0 ? text_at(call, "oldest_entity") + " (" + time_text(age) + ')' : ""};
+  };
+  return section({"CALL", "ENTITY TYPE", "OPEN", "QUEUED", "HUNG", "OLDEST"}, *calls, SIZE_MAX,
+                 row_of);
+}
+
 row queue_row(const json::value& actor) {
   return {text_at(actor, "shown_path"), queue_at(actor, "mailbox"), activity_of(actor)};
 }
@@ -218,7 +236,7 @@ std::string top_text(const json::object& overview) {
                  queue_row) +
          section({"ENTITY TYPE", "RUNNING", "WAITING", "MESSAGES/S", "BUSIEST"},
                  activity.at("entity_types"), SIZE_MAX, entity_type_row) +
-         stored_work_text(activity);
+         stored_work_text(activity) + calls_text(activity);
 }
 
 // A child on a dedicated thread may be listed although its parent is not.

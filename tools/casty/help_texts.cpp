@@ -44,6 +44,8 @@ example:
 Prints the findings of a program first: blocked handlers, a slow journal, actors that await
 each other or keep failing, hot entities, long mailboxes, and the troubles of its cluster.
 Then follow rates, workers, messages and the busiest actors. LOAD is the share of one worker.
+The last table counts the open calls to outside services. QUEUED calls wait for a slot, HUNG
+attempts have exceeded their timeout, and OLDEST names the entity with the oldest call.
 
 In a terminal, it repeats each second until Ctrl-C, and waits for a node that restarts or does
 not reply. Otherwise, and with --once or --json, it prints once.
@@ -72,16 +74,18 @@ entity. Put -- before an ID that begins with a dash.
   --show   print the state, the last 20 events, and the reminders, deliveries and calls with
            their values. A hosted type has the names of its fields. This starts the entity,
            and stores nothing. Exits with 1 if the entity has never stored anything.
+           The last call that has reached its time limit is listed as ended, with its failure.
   --erase  delete the events, snapshots and reminders of the entity, for good. Its next
            message finds the initial state. Waits for up to 30 s, and can be repeated. Exits
            with 1 if the entity has never stored anything, or if its data is not deleted yet.
-  --work   list the reminders of the entity, its outbox, and the deliveries to it that are
-           held after crashes, up to 1,000 of each kind. This starts the entity. Keys are
+  --work   list the entity's reminders, open calls and outbox, and the deliveries to it that
+           are held after crashes, up to 1,000 of each kind. This starts the entity. Keys are
            percent-encoded. TIME is the next attempt, or when a delivery was added.
   --retry ITEM
            end the pause or the hold of an item of that list
   --drop ITEM
            remove an item of that list, for good. A delivery that is under way may still arrive.
+           A call ends with the outcome unanswered, if the entity's protocol lists that message.
   --yes    do not ask for a confirmation
 
 The owner of the entity logs each retry and drop.

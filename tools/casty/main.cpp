@@ -393,8 +393,9 @@ int execute_for_entity(const arguments& asked) {
   if (!asked.dropped.empty()) {
     confirm(asked, "This removes " + asked.dropped + " from the entity, for good." +
                        (asked.dropped.starts_with("call:")
-                            ? " An open call then ends as unanswered, if the entity's protocol"
-                              " lists that outcome. Otherwise no outcome will come."
+                            ? "\nThe call may still take effect at its service. The entity gets the"
+                              " outcome unanswered if its\nprotocol lists that message. Otherwise"
+                              " no outcome will come."
                             : ""));
   }
   if (asked.shows_data || asked.lists_work || !asked.retried.empty() || !asked.dropped.empty()) {

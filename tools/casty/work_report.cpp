@@ -41,6 +41,12 @@ std::string utc_time(std::int64_t milliseconds) {
              : std::string(text.data(), std::strftime(text.data(), text.size(), "%F %T", &parts));
 }
 
+// The JSON has "unanswered" for an open call, which a reader would mistake for the outcome.
+std::string shown_state(const boost::json::value& item) {
+  const std::string state = work_field(item, "state");
+  return state == "unanswered" ? "open" : state;
+}
+
 std::string work_table(const boost::json::array& items) {
   std::vector<row> rows{{"ITEM", "MESSAGE", "STATE", "TIME (UTC)", "DETAIL"}};
   std::string left_out;
@@ -66,11 +72,12 @@ std::string work_table(const boost::json::array& items) {
     const std::string receiver = work_field(each, "receiver");
     has_deliveries =
         has_deliveries || (work_field(each, "state") == "unconfirmed" && reason.empty());
-    rows.push_back({work_field(each, "item"), work_field(each, "message"),
-                    work_field(each, "state"),
+    const std::string state = shown_state(each);
+    rows.push_back({work_field(each, "item"), work_field(each, "message"), state,
                     utc_time(boost::json::value_to<std::int64_t>(each.at("time_ms"))),
                     interval != 0       ? "every " + std::to_string(interval / 1000) + " s"
                     : !receiver.empty() ? "to " + receiver
+                    : state == "ended"  ? "unanswered at its time limit"
                                         : ""});
   }
   return items.empty() ? "The entity has no reminders and no open deliveries or calls.\n"

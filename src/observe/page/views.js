@@ -210,6 +210,9 @@ function placeText(place) {
 
 const valueText = (value) => (value ? `${value.type} ${value.bytes ?? JSON.stringify(value.fields) ?? "(too large)"}` : "");
 
+// As in `shown_state` of the program casty.
+const stateOf = (item) => (item.state === "unanswered" ? "open" : item.state);
+
 // The state and the events, if the configuration allows that.
 async function entityData(get, type, id) {
   try {
@@ -224,14 +227,14 @@ async function entityData(get, type, id) {
     const { records, state, events } = rows.at(-1);
     if (!records) return soft("It has never stored anything.");
     return table(["Item", "Value"], [["state", valueText(state)], ...events.map((each) => [`event ${each.sequence}`, valueText(each.event)]),
-      ...rows.filter((each) => each.item).map((each) => [`${each.item} (${each.state})`, valueText(each.content)])].map((row) => row.map(mono)));
+      ...rows.filter((each) => each.item).map((each) => [`${each.item} (${stateOf(each)})`, valueText(each.content)])].map((row) => row.map(mono)));
   } catch (failed) {
     return failed.status ? soft(failed.message) : Promise.reject(failed);
   }
 }
 
 async function entities(state, get) {
-  const { entity_types: types, stored_work: work } = state.overview.activity;
+  const { entity_types: types, stored_work: work, calls } = state.overview.activity;
   if (types.length === 0) return card("Entities", "", soft("This program uses no entities."));
   const { type, id } = state.search;
   const [found, place] = await Promise.all([get("entities", { type, prefix: id }), id && get("entity", { type, id })]);
@@ -245,6 +248,10 @@ async function entities(state, get) {
       table(["Type", "#Scheduled entities", "#Late", "#Open deliveries", "#Poison messages", "#Failing lists"],
         work.map((each) => [mono(each.name), whole(each.scheduled), whole(each.late), whole(each.open_deliveries),
           whole(each.poison_messages), whole(each.failing_lists)]))),
+    !id && calls.length > 0 && card("Calls to the outside", "on this node",
+      table(["Call", "Type", "#Open", "#Queued", "#Hung attempts", "Oldest"],
+        calls.map((each) => [mono(each.name), mono(each.entity_type), whole(each.open), whole(each.queued), whole(each.hung),
+          each.oldest_seconds > 0 ? [mono(each.oldest_entity), ` for ${time(each.oldest_seconds)}`] : ""]))),
     card(`Entities of ${type}`, `${whole(found.count)} on this node${id ? " begin like that" : ""}`,
       actorTable("Id", found.entities, (each) => each.name, "None runs here."),
       found.count > found.entities.length && soft("Type the beginning of an id to see the others."),
