@@ -73,7 +73,9 @@ struct entity_kit::parts {
   }
   void note(const casty::detail::messages_record& record) {
     for (const casty::detail::stored_reminder& each : record.reminders) {
-      due_times.insert(duration::milliseconds(each.due));
+      const bool is_note = each.key.starts_with(casty::detail::note_prefix);  // as of a large call
+      due_times.insert(
+          duration::milliseconds(is_note ? casty::detail::note_in(each).held_until : each.due));
     }
     for (const casty::detail::received_mark& each : record.marks) {
       applied.insert(each.number);
