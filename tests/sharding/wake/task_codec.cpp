@@ -100,4 +100,21 @@ TEST_CASE("sharding/wake/task_codec: an order without its two words has no actio
   CHECK(std::get<detail::operator_task>(decoded(bytes)).action.empty());
 }
 
+TEST_CASE("sharding/wake/task_codec: a step of an attempt travels as an order without an action") {
+  using enum detail::attempt_step;
+  for (const detail::attempt_step step : {begins, begins_alone, ended, withdrawn, continues}) {
+    std::string bytes = detail::to_wire(detail::attempt_task{"k", step, 9}).value_or("");
+
+    const auto attempt = std::get<detail::attempt_task>(decoded(bytes));
+
+    CHECK(attempt.reminder_key == "k");
+    CHECK(attempt.step == step);
+    CHECK(attempt.process == 9);
+    for (const int unknown : {0, 6}) {  // release 0.5 ignores the step, and a later one may add one
+      bytes.at(bytes.size() - 8) = static_cast<char>(unknown);
+      CHECK(std::get<detail::operator_task>(decoded(bytes)).action.empty());
+    }
+  }
+}
+
 }  // namespace task_codec_test
