@@ -2,6 +2,7 @@
 #include "casty/persistence/calls.hpp"
 
 #include <chrono>
+#include <cstdint>
 #include <memory>
 #include <set>
 #include <stdexcept>
@@ -10,7 +11,9 @@
 
 #include <doctest/doctest.h>
 
+#include "casty/testkit/test_system.hpp"
 #include "support/admin_request.hpp"
+#include "support/faulty_journal.hpp"
 #include "support/seed_search.hpp"
 #include "support/till_audit.hpp"
 #include "support/till_kit.hpp"
@@ -295,6 +298,207 @@ TEST_CASE("persistence/calls: an operator sees, repeats and drops a call") {
     c.run_for(700s);
     CHECK(attempts == earlier + 1);
   });
+}
+
+// The attempts stay open until the test replies.
+void hold_attempts(outside& world, std::vector<reply_to>& open) {
+  world.work = [&open](const Work& /*call*/, const std::string& /*key*/, const reply_to& to) {
+    open.push_back(to);
+  };
+}
+
+TEST_CASE("persistence/calls: a dropped call is unanswered if the protocol lists that") {
+  till_cluster t;
+  std::string key_of_dig;
+  t.world.work = [](const auto&... /*all*/) {};
+  t.world.dig = [&](const Dig& /*call*/, const std::string& key) {
+    key_of_dig = key;
+    throw std::runtime_error("refused");
+  };
+  t.run([&](cluster& c) {
+    const auto drop = [&](const std::string& key) {
+      return support::work_order(c, "tills", "a", "drop", "call:" + key);
+    };
+    (void)c[0].system().ask<Book>(tills["a"], Order{.id = 1, .calls = true, .digs = true}).get();
+    c.run_for(1min);
+
+    CHECK(drop(t.world.keys[1]).find("gets the outcome unanswered") != std::string::npos);
+    CHECK(drop(key_of_dig).find("no outcome for this call: its protocol does not list") !=
+          std::string::npos);
+    c.run_for(2s);
+
+    const Books books = c[0].system().ask<Read>(tills["a"]).get();
+    CHECK(books.count(entry_kind::unanswered, 1) == 1);
+    CHECK(books.entries.size() == 2);
+    CHECK(c[0].system().erase(tills["a"]).get());
+  });
+}
+
+TEST_CASE("persistence/calls: metrics count queued and unanswered calls") {
+  std::vector<reply_to> open;
+  till_kit t;
+  hold_attempts(t.world, open);
+  t.world.options.at_once = 1;
+  t.host();
+  for (int order = 0; order < 3; ++order) {
+    (void)t.book({.calls = true, .limit_ms = 10'000});
+  }
+
+  t.kit.advance(2s);
+  CHECK(t.metric("casty_calls_queued") == 2);
+  t.kit.advance(40s);
+
+  CHECK(t.metric("casty_calls_queued") == 0);
+  CHECK(t.metric("casty_calls_unanswered_total") == 3);
+  CHECK(open.size() == 1);
+}
+
+TEST_CASE("persistence/calls: the longest timeout and the longest limit do not overflow") {
+  for (const std::int64_t limit_ms : {std::int64_t{0}, std::int64_t{10'000}, INT64_MAX}) {
+    std::vector<reply_to> open;
+    till_kit t;
+    hold_attempts(t.world, open);
+    t.world.options.timeout = duration::max();
+    t.host();
+    (void)t.book({.id = 1, .calls = true, .digs = true, .limit_ms = limit_ms});
+    t.restart();
+
+    t.kit.advance(20min);
+    REQUIRE(open.size() == 2);
+    open.back().tell(1);
+
+    CHECK(t.read().count(entry_kind::answered, 1) == 1);
+  }
+}
+
+TEST_CASE("persistence/calls: 1,000 calls of one entity end after a restart") {
+  for (const std::uint32_t at_once : {1U, 1024U}) {
+    till_kit t;
+    t.world.options.at_once = at_once;
+    t.world.work = [](const auto&... /*all*/) {};
+    t.host();
+    for (int order = 0; order < 1000; ++order) {
+      (void)t.book({.id = 1, .calls = true}).value();
+    }
+
+    t.world.work = outside().work;
+    t.kit.restart();
+    t.kit.advance(3s);
+    t.host();
+
+    CHECK(t.read().count(entry_kind::answered, 1) == 1000);
+  }
+}
+
+TEST_CASE("persistence/calls: a reply counts after a jump of the wall clock") {
+  for (const duration jump : {duration(-24h), duration(24h)}) {
+    std::vector<reply_to> open;
+    outside world;
+    hold_attempts(world, open);
+    casty::testkit::test_system system;
+    const auto alone = system.spawn(till(world).stored_in(casty::in_memory_journal(), "a"));
+    (void)system.ask<Book>(alone, Order{.calls = true}).get();
+    system.run();
+
+    system.set_wall_time(system.wall_time() + jump);
+    system.advance(20s);
+    REQUIRE(open.size() == 1);
+    open.back().tell(1);
+    system.run();
+
+    CHECK(system.ask<Read>(alone).get().count(entry_kind::answered, 1) == 1);
+  }
+}
+
+TEST_CASE("persistence/calls: a reply survives the restart of a stored_in actor") {
+  for (const bool replies_first : {true, false}) {
+    std::vector<reply_to> open;
+    outside world;
+    hold_attempts(world, open);
+    const auto faulty = std::make_shared<faulty_journal>(casty::in_memory_journal());
+    casty::testkit::test_system system(1, {.log = casty::log_level::off});
+    const auto alone = system.spawn(casty::behaviors::supervise(
+        till(world).stored_in(casty::journal(faulty), "a"), casty::one_for_one_strategy{}));
+    (void)system.ask<Book>(alone, Order{.id = 1, .calls = true, .limit_ms = 500}).get();
+    system.run();
+
+    faulty->fail_with({errc::unavailable});
+    if (!replies_first) {
+      CHECK(!system.ask<Book>(alone, Order{}).wait());
+      system.advance(1s);
+    }
+    open.at(0).tell(1);
+    system.advance(1min);
+
+    CHECK(system.ask<Read>(alone).get().count(entry_kind::answered, 1) == 1);
+    CHECK(open.size() == 1);
+  }
+}
+
+TEST_CASE("persistence/calls: a stored_in actor performs the calls of its last commands") {
+  outside world;
+  int outcomes = 0;
+  world.on_outcome = [&](std::int64_t /*id*/) { ++outcomes; };
+  world.options.at_once = 1;
+  casty::testkit::test_system system;
+  const auto alone = system.spawn(till(world).stored_in(casty::in_memory_journal(), "a"));
+  for (int order = 0; order < 3; ++order) {
+    alone.tell(Book{{.digs = true}, casty::ignored});
+  }
+
+  CHECK(system.terminate());
+
+  CHECK(outcomes == 3);
+}
+
+TEST_CASE("persistence/calls: a stop just after the reply to a command finishes its call") {
+  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+    outside world;
+    int outcomes = 0;
+    world.on_outcome = [&](std::int64_t /*id*/) { ++outcomes; };
+    const casty::testkit::entity_kit kit(seed);
+    (void)host_tills(kit.system(), world);
+    (void)kit.system().ask<Book>(tills["a"], Order{.digs = true}).get();
+
+    (void)kit.system().terminate();
+
+    CHECK(outcomes == 1);
+  }
+}
+
+TEST_CASE("persistence/calls: a passivated entity is woken for its retry, and gets the reply") {
+  for (const bool is_hosted : {true, false}) {
+    CAPTURE(is_hosted);
+    std::vector<reply_to> open;
+    till_cluster t;
+    hold_attempts(t.world, open);
+    t.world.options.timeout = 2s;
+    t.hosted.passivate_after = 5s;
+    if (!is_hosted) {
+      t.program = [&](casty::simulation::node& node) {
+        const casty::journal journal = node.shared_journal("events");
+        const auto make = [&t, journal](const std::string& id) {
+          return till(t.world).stored_in(journal, id);
+        };
+        casty::sharding_options options{.num_shards = 3};
+        options.passivate_after = 5s;
+        options.journal = journal;
+        (void)node.system().spawn(casty::behaviors::sharded(make, options), tills);
+      };
+    }
+    t.run([&](cluster& c) {
+      (void)c[0].system().ask<Book>(tills["a"], Order{.calls = true}).get();
+      c.run_for(1min);
+      open.clear();
+
+      c.eventually("a retry", [&] { return !open.empty(); }, 70s);
+      c.run_for(1s);
+      open.back().tell(1);
+      c.run_for(1s);
+
+      CHECK(c[0].system().ask<Read>(tills["a"]).get().count(entry_kind::answered, 1) == 1);
+    });
+  }
 }
 
 }  // namespace

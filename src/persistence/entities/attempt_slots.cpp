@@ -22,21 +22,28 @@ constexpr std::uint32_t attempts_max = 100'000;
 
 void run_attempt(const performer& function, const attempt_order& order, cell* actor,
                  const actor_ref<attempt_ended>& runner) {
-  const auto ended = [runner, number = order.attempt](const auto& outcome) {
+  const auto ended = [runner, number = order.attempt, key = order.key,
+                      kept = order.kept](const auto& outcome) {
     try {
-      runner.tell(attempt_ended{number, outcome()});
+      stored_message reply = outcome();
+      if (kept != nullptr) {
+        kept->change(
+            [&](auto& replies) { replies.emplace(std::string(call_prefix) + key, reply); });
+      }
+      runner.tell(attempt_ended{number, std::move(reply)});
     } catch (...) {
       runner.tell(attempt_ended{number, std::nullopt, current_failure().detail});
     }
   };
   name_table& names = system_of(actor)->names;
+  std::optional<std::string> idle_label = names.label_of(number_of(actor));
   try {
     names.set_label(number_of(actor), order.label);
     function.attempt(system_of(actor), order.call, order.key, ended);
   } catch (...) {
     runner.tell(attempt_ended{order.attempt, std::nullopt, current_failure().detail});
   }
-  names.set_label(number_of(actor), std::nullopt);
+  names.set_label(number_of(actor), std::move(idle_label));
 }
 
 }  // namespace
@@ -56,8 +63,18 @@ performer::performer(std::string_view call_name, const call_options& chosen, boo
 }
 
 attempt_slots::attempt_slots(std::shared_ptr<const performer> function,
-                             const actor_ref<attempt_ended>& runner)
-    : function_(std::move(function)), runner_(runner), actor_(ref_access::get(runner).actor) {}
+                             const actor_ref<attempt_ended>& runner,
+                             std::shared_ptr<kept_replies> kept)
+    : function_(std::move(function)),
+      runner_(runner),
+      actor_(ref_access::get(runner).actor),
+      kept_(std::move(kept)),
+      names_(&system_of(actor_)->names),
+      actor_number_(number_of(actor_)) {
+  names_->set_label(actor_number_, "calls of " + std::string(function_->name));
+}
+
+attempt_slots::~attempt_slots() { names_->set_label(actor_number_, std::nullopt); }
 
 // The runner of a hosted type lasts as long as its system. Its threads are not its children, so a
 // hung performer keeps no other actor from stopping.
@@ -94,7 +111,7 @@ void attempt_slots::start(std::uint64_t number, stored_message call, const std::
   std::string label = std::string(performer_label).append(function_->name).append(" for '");
   append_printable(label, prefix + started.entity);
   attempt_order order{number, started.reminder_key.substr(call_prefix.size()), label + '\'',
-                      std::move(call)};
+                      std::move(call), kept_};
   if (started.thread) {
     started.thread->tell(std::move(order));
   } else {
@@ -122,6 +139,33 @@ attempt_slots::attempt attempt_slots::release(std::uint64_t number) {
     idle_threads_.push_back(*ended.thread);
   }
   return ended;
+}
+
+void attempt_slots::detach(std::uint64_t number, bool is_redundant) {
+  attempt& detached = attempts_.at(number);
+  detached.stop_delay.reset();
+  detached.is_redundant = is_redundant;
+}
+
+void attempt_slots::end_stop_delays(duration timed_out_by) {
+  for (auto& [number, each] : attempts_) {
+    if (each.times_out_at <= timed_out_by) {
+      each.stop_delay.reset();
+    }
+  }
+}
+
+std::optional<stored_message> attempt_slots::kept_reply(const std::string& reminder_key) const {
+  const auto find = [&reminder_key](const auto& replies) {
+    return replies.contains(reminder_key) ? std::optional(replies.at(reminder_key)) : std::nullopt;
+  };
+  return kept_ == nullptr ? std::nullopt : kept_->change(find);
+}
+
+void attempt_slots::discard_reply(const std::string& reminder_key) const {
+  if (kept_ != nullptr) {
+    kept_->change([&reminder_key](auto& replies) { replies.erase(reminder_key); });
+  }
 }
 
 }  // namespace casty::detail

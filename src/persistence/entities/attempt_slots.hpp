@@ -12,9 +12,15 @@
 #include "casty/persistence/calls.hpp"
 #include "persistence/entities/call_offer.hpp"
 #include "persistence/entities/call_queue.hpp"
+#include "runtime/services/measures.hpp"
+#include "runtime/services/names.hpp"
 #include "runtime/services/node_calls.hpp"
 
 namespace casty::detail {
+
+/// The unconfirmed replies of a `stored_in` actor, by the key of their reminder. A failed write
+/// restarts that actor and so ends its runners, but its behavior keeps this table.
+using kept_replies = locked<std::map<std::string, stored_message>>;
 
 struct attempt_ended {
   std::uint64_t attempt = 0;
@@ -27,6 +33,7 @@ struct attempt_order {
   std::string key;    // for the service
   std::string label;  // for observers
   stored_message call;
+  std::shared_ptr<kept_replies> kept;
 };
 
 /// An attempt may outlive its call, so it has a number of its own.
@@ -42,9 +49,17 @@ class attempt_slots {
     std::optional<actor_ref<attempt_order>> thread = {};
     duration times_out_at = duration::max();  // set at its start
     bool is_abandoned = false;
+    bool is_redundant = false;  // another attempt of its call has replied
   };
 
-  attempt_slots(std::shared_ptr<const performer> function, const actor_ref<attempt_ended>& runner);
+  /// Gives the runner a label, which observers show in place of its generated name.
+  ///
+  /// @param kept  May be null.
+  attempt_slots(std::shared_ptr<const performer> function, const actor_ref<attempt_ended>& runner,
+                std::shared_ptr<kept_replies> kept);
+  attempt_slots(const attempt_slots&) = delete;
+  attempt_slots& operator=(const attempt_slots&) = delete;
+  ~attempt_slots();
 
   [[nodiscard]] const lane_counts& occupied() const noexcept { return occupied_; }
   [[nodiscard]] const std::map<std::uint64_t, attempt>& attempts() const noexcept {
@@ -63,6 +78,13 @@ class attempt_slots {
   [[nodiscard]] bool abandon(std::uint64_t number);
   /// For an attempt that has ended, or has not started.
   attempt release(std::uint64_t number);
+  /// For an attempt whose call has ended. A stop no longer waits for it.
+  void detach(std::uint64_t number, bool is_redundant);
+  /// A stop no longer waits for the attempts that have timed out by that time.
+  void end_stop_delays(duration timed_out_by);
+
+  [[nodiscard]] std::optional<stored_message> kept_reply(const std::string& reminder_key) const;
+  void discard_reply(const std::string& reminder_key) const;
 
  private:
   [[nodiscard]] actor_ref<attempt_order> take_thread();
@@ -70,6 +92,9 @@ class attempt_slots {
   std::shared_ptr<const performer> function_;
   actor_ref<attempt_ended> runner_;
   cell* actor_;
+  std::shared_ptr<kept_replies> kept_;
+  name_table* names_;
+  std::uint64_t actor_number_;
   std::map<std::uint64_t, attempt> attempts_;
   std::vector<actor_ref<attempt_order>> idle_threads_;
   lane_counts occupied_ = {};

@@ -89,11 +89,17 @@ void call_monitor::ended_unanswered(const call_offer& call) const {
 }
 
 // Each line may stand for a payment that someone has to reconcile, so none is left out.
-void call_monitor::reply_came_too_late(const attempt_slots::attempt& late) const {
+void call_monitor::reply_came_too_late(const std::string& entity,
+                                       const std::string& reminder_key) const {
   log_limit none;
-  warn(none, "a reply has arrived after the end of its call, and is discarded", late.entity,
-       late.reminder_key,
-       "the entity has got another outcome, or an operator has dropped the call");
+  warn(none, "a reply has arrived after the end of its call, and is discarded", entity,
+       reminder_key, "the entity has got another outcome, or an operator has dropped the call");
+}
+
+void call_monitor::reply_cannot_follow(const call_offer& call) const {
+  log_limit none;
+  warn(none, "a reply is too large to be sent to another node, and is discarded", call.entity,
+       call.reminder_key, "the entity has moved during the attempt; its call stays open");
 }
 
 void call_monitor::forget(const call_offer& call) const {
@@ -133,7 +139,7 @@ void call_monitor::publish(const std::map<std::string, tracked_call>& calls,
   meter_->oldest_entity.change([&](std::string& known) { known = oldest_entity; });
   system_->measures.stuck_work.note(
       {"", meter_->name},
-      queued == 0 ? "" : "it may wait for a place: the performer runs at_once attempts");
+      queued == 0 ? "" : "it may wait for a slot: the performer runs at_once attempts");
 }
 
 std::string last_failure_of_call(hosted_meter& type, const std::string& item) {

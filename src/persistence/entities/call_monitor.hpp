@@ -27,7 +27,8 @@ class call_monitor {
   void lacks_thread(const call_offer& call, const std::string& reason) const;
   void outcome_not_stored(const call_offer& call, const std::string& reason) const;
   void ended_unanswered(const call_offer& call) const;
-  void reply_came_too_late(const attempt_slots::attempt& late) const;
+  void reply_came_too_late(const std::string& entity, const std::string& reminder_key) const;
+  void reply_cannot_follow(const call_offer& call) const;
   void forget(const call_offer& call) const;
   void publish(const std::map<std::string, tracked_call>& calls, const attempt_slots& slots) const;
 

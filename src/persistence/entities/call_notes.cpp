@@ -39,6 +39,11 @@ void stage_note_of_call(entity_messages& messages, const std::string& call_key,
 task<errc> note_beginning(entity_state& state, command_batch& batch, const attempt_task& attempt,
                           const stored_reminder& open) {
   entity_messages& messages = state.messages();
+  // The late report of a former owner would take the note of a living process for a crash.
+  const wake_host* const shard = messages.waker().shard();
+  if (shard == nullptr || shard->process() != attempt.process) {
+    co_return errc::conflict;
+  }
   std::optional<outside_call> call;
   try {
     call.emplace(state.entity(), open);

@@ -10,6 +10,7 @@
 #include "casty/core/detail/fencing_token.hpp"
 #include "persistence/messages/wake_host.hpp"
 #include "persistence/storage_host.hpp"
+#include "runtime/services/node_calls.hpp"
 
 namespace casty::detail {
 
@@ -51,6 +52,8 @@ struct call_offer {
   bool is_first = false;         // so no other process can have tried the call
   call_owner owner = {};
   std::optional<stored_message> unanswered = {};  // the outcome, once the time limit is over
+  // Of a first offer whose command precedes a stop, until the runner has looked for a slot.
+  std::shared_ptr<node_calls> stop_delay = {};
 };
 
 enum class call_news : std::uint8_t {

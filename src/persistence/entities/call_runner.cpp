@@ -28,10 +28,11 @@ constexpr duration listening_time = duration::seconds(2);
 constexpr duration claim_time = duration::seconds(3);
 constexpr duration report_timeout = duration::seconds(10);
 constexpr duration refused_outcome_pause = duration::seconds(300);  // the next offer ends it
-constexpr duration turn_beyond_timeout = duration::seconds(300);
-constexpr wall_ms near_limit = 60'000;     // and one timeout
-constexpr wall_ms young_call = 60'000;     // the former owner may not have tried it
-constexpr wall_ms hand_off_time = 10'000;  // a nearer limit could pass before the next owner tries
+// After its timeout, a hung attempt delays suspects and a stop for this long. So does an outcome.
+constexpr duration obstruction_max = duration::seconds(300);
+constexpr wall_ms near_limit = 60'000;   // and one timeout
+constexpr wall_ms young_call = 60'000;   // the former owner may not have tried it
+constexpr wall_ms hand_off_time = 4000;  // a nearer limit could pass before the next owner tries
 
 struct report_ended {
   std::string reminder_key;
@@ -56,7 +57,7 @@ class call_table {
         system_(system_of(ref_access::get(ctx.self()).actor)),
         settings_(std::move(settings)),
         queue_(options().at_once),
-        slots_(settings_.function, ctx.self()),
+        slots_(settings_.function, ctx.self(), settings_.kept),
         monitor_(*system_, settings_.meter, settings_.prefix) {}
 
   void take_offer(call_offer&& offer);
@@ -85,12 +86,14 @@ class call_table {
   void forget(tracked_call& call);
   void resume_deferred();
   void begin_attempts();
+  [[nodiscard]] bool is_for_next_owner(const tracked_call& call) const;
   [[nodiscard]] bool must_wait(const tracked_call& call) const;
   void begin_attempt(tracked_call& call);
   void take_verdict(tracked_call* call, const report_ended& verdict);
   void start_performer(tracked_call& call);
   void set_outcome(tracked_call& call, stored_message&& message, bool is_reply);
-  void end_report_of_outcome(tracked_call& call, const result<call_result>& reply);
+  void end_report_of_outcome(tracked_call& call, call_outcome& outcome,
+                             const result<call_result>& reply);
   void advance(tracked_call& call);
   void send_report(tracked_call& call, entity_task content);
   void review_call(tracked_call& call);
@@ -123,21 +126,26 @@ void call_table::take_offer(call_offer&& offer) {
   if (has_just_expired && call.may_run_elsewhere) {
     call.listens_until = now() + listening_time;
   }
+  if (std::optional<stored_message> reply = slots_.kept_reply(call.offer.reminder_key)) {
+    set_outcome(call, std::move(*reply), true);
+  }
   if (call.is(call_phase::waiting) || call.is(call_phase::queued)) {
     enqueue(call);
   }
   advance(call);
   begin_attempts();
+  call.offer.stop_delay.reset();
   review_later();
 }
 
 // An attempt that overlaps another one is better than no attempt before the time limit.
 void call_table::inherit(tracked_call& call) const {
   call.needs_note = call.offer.owner.is_sharded();
-  call.may_run_elsewhere = call.offer.owner.has_peers();
+  // The runner of a single actor ends with that actor, and so sends no claims.
+  call.may_run_elsewhere = call.offer.owner.has_peers() && settings_.kept == nullptr;
   call.has_older_owner = false;
   call.is_retry = call.is_retry || wall_time() - call.offer.began > young_call;
-  const bool has_time = call.offer.deadline - wall_time() > 2 * whole_ms(listening_time);
+  const bool has_time = wall_time() + hand_off_time < call.offer.deadline;
   if (call.may_run_elsewhere && has_time) {
     call.listens_until = now() + listening_time;
   }
@@ -148,6 +156,9 @@ void call_table::take_notice(const call_notice& notice) {
     claims_[notice.reminder_key] = now() + claim_time;
     review_later();
   } else if (tracked_call* const call = find(notice.reminder_key)) {
+    if (call->has_reply()) {
+      monitor_.reply_came_too_late(call->offer.entity, notice.reminder_key);
+    }
     forget(*call);
   }
 }
@@ -190,6 +201,12 @@ void call_table::forget(tracked_call& call) {
   dequeue(call);
   call.become(call_phase::stored);
   monitor_.forget(call.offer);
+  for (const std::uint64_t each : call.open_attempts) {
+    slots_.detach(each, call.has_reply());
+  }
+  if (call.outcome) {
+    slots_.discard_reply(call.offer.reminder_key);
+  }
   calls_.erase(calls_.find(call.offer.reminder_key));
 }
 
@@ -219,20 +236,27 @@ void call_table::begin_attempts() {
   }
 }
 
+// An attempt that begins during a stop may lose its reply. But an actor outside of shards finishes
+// its mailbox at a stop, including the first attempts of these commands.
+bool call_table::is_for_next_owner(const tracked_call& call) const {
+  return system_->calls.is_stopping() && call.offer.stop_delay == nullptr &&
+         (call.offer.owner.is_sharded() || call.is_retry) &&
+         call.offer.deadline - wall_time() > hand_off_time;
+}
+
 bool call_table::must_wait(const tracked_call& call) const {
-  const bool is_for_next_owner =
-      system_->calls.is_stopping() && call.offer.deadline - wall_time() > hand_off_time;
-  return is_for_next_owner || awaits_former_owner(call) || call.note ||
+  return is_for_next_owner(call) || awaits_former_owner(call) || (call.note && call.note->end) ||
          call.offer.owner.lacks_lease();
 }
 
 void call_table::begin_attempt(tracked_call& call) {
   const bool waits = must_wait(call);
+  const bool lacks_note = call.needs_note && !call.note;  // an abandoned attempt shares its note
   node_calls::guard turn;
-  if (call.needs_note && !waits) {
+  if (lacks_note && !waits) {
     turn = system_->calls.try_noted_attempt(call.is_suspect);
   }
-  if (waits || (call.needs_note && turn == nullptr)) {
+  if (waits || (lacks_note && turn == nullptr)) {
     deferred_.size() < calls_of_a_lane_max ? (void)deferred_.insert(call.offer.reminder_key)
                                            : pause(call);
     return;
@@ -246,12 +270,12 @@ void call_table::begin_attempt(tracked_call& call) {
     return;
   }
   call.become(call_phase::running);
-  if (!call.needs_note) {
+  if (!lacks_note) {
     start_performer(call);
     return;
   }
   call.note = {std::move(turn), system_->calls.delay_stop(),
-               now() + options().timeout + turn_beyond_timeout};
+               now() + options().timeout + obstruction_max};
   send_report(call, attempt_task{.step = call.is_suspect ? attempt_step::begins_alone
                                                          : attempt_step::begins});
 }
@@ -301,7 +325,10 @@ void call_table::end_attempt(attempt_ended&& ended) {
   lacks_threads_ = false;
   tracked_call* const call = find(attempt.reminder_key);
   if (call == nullptr && ended.outcome) {
-    monitor_.reply_came_too_late(attempt);
+    slots_.discard_reply(attempt.reminder_key);
+    if (!attempt.is_redundant) {
+      monitor_.reply_came_too_late(attempt.entity, attempt.reminder_key);
+    }
   } else if (call != nullptr) {
     call->open_attempts.erase(ended.attempt);
     const bool is_last = ended.attempt == call->attempt;
@@ -327,7 +354,7 @@ void call_table::end_attempt(attempt_ended&& ended) {
 void call_table::set_outcome(tracked_call& call, stored_message&& message, bool is_reply) {
   if (!call.outcome || (is_reply && !call.outcome->is_reply)) {
     dequeue(call);
-    call.outcome = {std::move(message), system_->calls.delay_stop(), is_reply};
+    call.outcome = {std::move(message), system_->calls.delay_stop(), is_reply, now()};
     call.offer.call = {};
     call.next_report_at = {};
     call.become(call_phase::replied);
@@ -344,6 +371,7 @@ void call_table::advance(tracked_call& call) {
     return;
   }
   if (call.outcome) {
+    ++call.outcome->reports;
     send_report(call, outcome_task{call.offer.reminder_key, call.outcome->message});
   } else if (call.note && call.note->end) {
     send_report(call, attempt_task{.step = *call.note->end});
@@ -387,8 +415,8 @@ void call_table::end_report(const report_ended& ended) {
   }
   if (ended.step == attempt_step::begins || ended.step == attempt_step::begins_alone) {
     take_verdict(call, ended);
-  } else if (call != nullptr && !ended.step) {
-    end_report_of_outcome(*call, ended.reply);
+  } else if (call != nullptr && !ended.step && call->outcome) {
+    end_report_of_outcome(*call, *call->outcome, ended.reply);
   } else if (call != nullptr && ended.reply) {
     call->note.reset();
   }
@@ -398,19 +426,31 @@ void call_table::end_report(const report_ended& ended) {
   had_note && !system_->calls.has_noted_attempts() ? resume_deferred() : begin_attempts();
 }
 
-void call_table::end_report_of_outcome(tracked_call& call, const result<call_result>& reply) {
-  const bool is_reply = call.outcome && call.outcome->is_reply;
+void call_table::end_report_of_outcome(tracked_call& call, call_outcome& outcome,
+                                       const result<call_result>& reply) {
+  const bool is_reply = outcome.is_reply && outcome.reports != 0;  // else it has come meanwhile
   const bool is_stored =
       reply ? reply->failure == errc{} : reply.error() == errc::no_reply && call.has_older_owner;
   if (is_stored) {
-    if (!is_reply && reply && reply->has_existed) {  // no other outcome has come first
+    // An earlier report may have closed the call, although it has failed.
+    const bool has_counted = !reply || reply->has_existed || (is_reply && outcome.reports > 1);
+    if (!is_reply && has_counted) {
       monitor_.ended_unanswered(call.offer);
     }
+    if (outcome.is_reply && !(is_reply && has_counted)) {
+      monitor_.reply_came_too_late(call.offer.entity, call.offer.reminder_key);
+    }
+    forget(call);
+    return;
+  }
+  if (!reply && reply.error() == errc::too_large) {  // claims would block the new owner for ever
+    monitor_.reply_cannot_follow(call.offer);
     forget(call);
     return;
   }
   if (reply) {
     call.next_report_at = now() + refused_outcome_pause;
+    outcome.stop_delay.reset();
   }
   if (is_reply) {
     monitor_.outcome_not_stored(call.offer,
@@ -433,7 +473,11 @@ void call_table::review_call(tracked_call& call) {
     }
     if (is_overdue) {
       call.note->turn.reset();
+      call.note->stop_delay.reset();
     }
+  }
+  if (call.outcome && now() - call.outcome->decided_at >= obstruction_max) {
+    call.outcome->stop_delay.reset();
   }
   const bool is_in_time =
       call.is(call_phase::running) && now() < slots_.attempts().at(call.attempt).times_out_at;
@@ -448,6 +492,7 @@ void call_table::review() {
   for (auto each = calls_.begin(); each != calls_.end();) {
     review_call((each++)->second);
   }
+  slots_.end_stop_delays(now() - obstruction_max);
   lacks_threads_ = false;
   resume_deferred();
   review_timeouts();

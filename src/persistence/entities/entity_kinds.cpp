@@ -1,5 +1,6 @@
 #include "persistence/entities/entity_kinds.hpp"
 
+#include <cstddef>
 #include <utility>
 
 #include "casty/core/behaviors.hpp"
@@ -17,6 +18,13 @@ constexpr std::uint64_t records_of_a_cached_snapshot = 100;
 
 // Stands for the protocol of the entity. The runtime takes the handlers from the behavior.
 struct any_command {};
+
+behavior_base runner_of_kind(const entity_kind& kind, std::size_t position,
+                             const outcome_sender& send,
+                             const std::shared_ptr<kept_replies>& kept) {
+  const std::shared_ptr<call_meter> meter(kind.meter, &kind.meter->calls[position]);
+  return call_runner({kind.code->performers[position], meter, kind.prefix, send, kept});
+}
 
 }  // namespace
 
@@ -46,9 +54,8 @@ entity_kind make_kind(const kind_settings& settings) {
 
 void spawn_runners(entity_kind& kind, const outcome_sender& send,
                    const std::function<actor_handle(behavior_base&&)>& spawn) {
-  for (const std::shared_ptr<const performer>& each : kind.code->performers) {
-    const std::shared_ptr<call_meter> meter(kind.meter, &kind.meter->calls[kind.runners.size()]);
-    kind.runners.push_back(spawn(call_runner({each, meter, kind.prefix, send})));
+  for (std::size_t at = 0; at < kind.code->performers.size(); ++at) {
+    kind.runners.push_back(spawn(runner_of_kind(kind, at, send, nullptr)));
   }
 }
 
@@ -66,6 +73,7 @@ behavior_base stored_entity(std::shared_ptr<const entity_code> code, journal sto
   entity_kind without_runners = make_kind(
       {.code = std::move(code), .store = std::move(store), .type = id, .snapshots = snapshots});
   return behaviors::setup<any_command>([without_runners = std::move(without_runners),
+                                        kept = std::make_shared<kept_replies>(),
                                         id = std::move(id)](actor_context<any_command>& ctx) {
     const actor_handle self = ref_access::get(ctx.self());
     const auto kind = std::make_shared<entity_kind>(without_runners);
@@ -74,9 +82,9 @@ behavior_base stored_entity(std::shared_ptr<const entity_code> code, journal sto
       post_message(self,
                    seal_task(self, count, std::make_shared<const open_task>(std::move(outcome))));
     };
-    spawn_runners(*kind, send, [&self](behavior_base&& runner) {
-      return spawn_own_child(self.actor, std::move(runner));
-    });
+    for (std::size_t at = 0; at < kind->code->performers.size(); ++at) {
+      kind->runners.push_back(spawn_own_child(self.actor, runner_of_kind(*kind, at, send, kept)));
+    }
     return behavior_access::retype<any_command>(entity_of_kind(kind, id));
   });
 }

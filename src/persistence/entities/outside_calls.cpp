@@ -12,6 +12,7 @@
 #include "casty/persistence/command_context.hpp"
 #include "persistence/entities/call_notes.hpp"
 #include "runtime/services/system_services.hpp"
+#include "runtime/state/cell.hpp"
 
 namespace casty::detail {
 
@@ -55,6 +56,10 @@ const performer& outside_call::own_performer() const noexcept {
   return *instance_->kind->code->performers[position_];
 }
 
+bool outside_call::has_own_runner() const noexcept {
+  return instance_->kind->runners[position_].actor->parent == actor_;
+}
+
 wall_ms outside_call::last_reply_at() const noexcept {
   const wall_ms timeout = whole_ms(own_performer().options.timeout);
   return std::min(stored_.deadline, never_due - timeout) + timeout;
@@ -82,6 +87,7 @@ wall_ms outside_call::next_time(wall_ms now) const {
 }
 
 shared_function<void()> outside_call::offer(wall_ms now, wall_ms next_time, bool is_first) const {
+  node_calls& calls = system_of(actor_)->calls;
   const call_offer offered{
       .reminder_key = reminder_key_,
       .entity = instance_->id,
@@ -91,7 +97,8 @@ shared_function<void()> outside_call::offer(wall_ms now, wall_ms next_time, bool
       .deadline = stored_.deadline,
       .is_first = is_first,
       .owner = call_owner(fencing_token_of(actor_)),
-      .unanswered = now >= last_reply_at() ? std::optional(unanswered()) : std::nullopt};
+      .unanswered = now >= last_reply_at() ? std::optional(unanswered()) : std::nullopt,
+      .stop_delay = is_first && !calls.is_stopping() ? calls.delay_stop() : nullptr};
   const actor_handle runner = instance_->kind->runners[position_];
   return shared_function<void()>([runner, offered] { offer_call(runner, offered); });
 }
@@ -103,6 +110,10 @@ void offer_again(entity_state& state, const stored_reminder& open) {
   const wall_ms next_time = call.next_time(now);
   messages.add_action(call.offer(now, next_time, false));
   stage_next_time(messages, open, next_time);
+  if (call.has_own_runner() && messages.waker().shard() != nullptr) {
+    // The entity would otherwise passivate after this wake-up, and stop its runner.
+    messages.waker().shard()->fires(self_of(state.log().actor()));
+  }
 }
 
 void notify_runners(const entity_base& entity, const call_notice& notice) {

@@ -25,6 +25,8 @@ class outside_call {
       : outside_call(entity, reminder.key, call_in(reminder)) {}
 
   [[nodiscard]] const stored_call& stored() const noexcept { return stored_; }
+  /// Whether the runner is a child of the actor, as with `stored_in`.
+  [[nodiscard]] bool has_own_runner() const noexcept;
   /// The time at which the last attempt has timed out.
   [[nodiscard]] wall_ms last_reply_at() const noexcept;
   /// The outcome for a call without a reply.

@@ -42,6 +42,8 @@ struct call_outcome {
   stored_message message;
   node_calls::guard stop_delay;
   bool is_reply = false;
+  duration decided_at;
+  std::uint64_t reports = 0;  ///< that have carried it
 };
 
 class tracked_call {
@@ -55,6 +57,7 @@ class tracked_call {
   [[nodiscard]] bool is_idle() const noexcept {
     return phase_ <= call_phase::queued && open_attempts.empty() && !note && open_report == 0;
   }
+  [[nodiscard]] bool has_reply() const noexcept { return outcome && outcome->is_reply; }
   [[nodiscard]] bool has_valid_offer(wall_ms now) const noexcept {
     return now < offer.valid_until && !offer.owner.has_ended();
   }

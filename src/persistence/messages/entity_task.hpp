@@ -62,7 +62,7 @@ struct outcome_task {
 /// Nodes exchange these numbers.
 enum class attempt_step : std::uint8_t {
   /// The entity stores a note. It replies with would_block if the call is a suspect, and with
-  /// conflict if the call is closed or held.
+  /// conflict if the call is closed or held, or if the runner is on another node.
   begins = 1,
   begins_alone = 2,  ///< the same for a suspect that has its turn
   ended = 3,         ///< without a crash, so the call is no longer a suspect

@@ -112,14 +112,16 @@ std::string stage_drop_of_call(entity_state& state, const found_item& item) {
   }));
   std::string obstacle = "the dropped item was that outcome";
   if (is_open_call(*item.reminder)) {
+    std::string unlisted;
     try {
       const outside_call call(state.entity(), *item.reminder);
       stored_reminder outcome{item.reminder->key, call.unanswered(), call.stored().began};
+      unlisted = "its protocol does not list casty::unanswered<" + item.shown.message + '>';
       (void)read_message(state.entity().commands().reminders, outcome.message);
       messages.stage(std::move(outcome));
       return "The entity gets the outcome unanswered.";
     } catch (const error& unreadable) {
-      obstacle = detail_of(unreadable);
+      obstacle = unlisted.empty() ? std::string(detail_of(unreadable)) : unlisted;
     }
   }
   stage_drop(messages, item);
