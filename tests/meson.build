@@ -346,6 +346,7 @@ unit_tests = {
     'persistence/calls.cpp',
     'persistence/detail/key_records.cpp',
     'persistence/entities/call_runner.cpp',
+    'persistence/entities/outside_calls.cpp',
     'persistence/entities/unproven_states.cpp',
     'persistence/entities/call_runner_threads.cpp',
     'persistence/entity.cpp',
@@ -613,7 +614,14 @@ foreach name, listed : {
     'support/backlog_scenarios.cpp',
     'support/limit_scenarios.cpp',
   ],
-  'entities': ['support/till_audit.cpp', 'support/till_program.cpp'],
+  'entities': [
+    'support/call_days.cpp',
+    'support/call_days_threads.cpp',
+    'support/call_model.cpp',
+    'support/call_world.cpp',
+    'support/till_audit.cpp',
+    'support/till_program.cpp',
+  ],
   'workload': [
     'support/workload_checks.cpp',
     'support/workload_load.cpp',

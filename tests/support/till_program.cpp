@@ -25,7 +25,10 @@ Verdict book(outside& world, till_context& ctx, const Books& books, const Book& 
                                : ctx.call(Work{order.id}, duration::milliseconds(order.limit_ms));
   }
   if (order.digs) {
-    ctx.call(Dig{order.id});
+    const std::string key = ctx.call(Dig{order.id});
+    if (!order.calls) {
+      world.keys[order.id] = key;
+    }
   }
   if (order.reminds) {
     ctx.reminders().once(std::to_string(order.id), Tick{order.id}, duration::seconds(1));
