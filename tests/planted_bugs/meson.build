@@ -148,6 +148,7 @@ planted = {
       '../../src/persistence/entities/outside_calls.cpp',
       '../../src/persistence/messages/serve_task.cpp',
       '../../src/persistence/messages/stored_work.cpp',
+      '../../src/persistence/messages/work_orders.cpp',
     ],
     'support': 'entities',
     'has_bugs_inside': true,

@@ -57,6 +57,68 @@ BUGS = {
          "    if (BUG && size() >= limits.keys_max) { drop_before(order_.front().first + 1); }\n"
          "    if (used.keys < limits.keys_max &&"),
     ],
+    "a reply is sent only once": [
+        ("if (is_stored) {", "if (is_stored || BUG) {"),
+    ],
+    "the time limit replaces a reply": [
+        ("  if (call.offer.unanswered && !call.outcome",
+         "  if (BUG && call.offer.unanswered) { call.outcome.reset(); }\n"
+         "  if (call.offer.unanswered && !call.outcome"),
+    ],
+    "a stop does not wait for attempts": [
+        ("  attempts_.emplace(",
+         "  if (BUG) { reserved.stop_delay.reset(); }\n  attempts_.emplace("),
+    ],
+    "a stopping node begins attempts": [
+        ("> hand_off_time", "> (BUG ? never_due : hand_off_time)"),
+    ],
+    "the claims of a former owner are ignored": [
+        ("now() + claim_time", "now() + (BUG ? duration() : claim_time)"),
+    ],
+    "a new owner does not listen for claims": [
+        ("now() < call.listens_until", "(!BUG && now() < call.listens_until)"),
+    ],
+    "a firing removes the note of a running attempt": [
+        ("    note.due = due;", "    note.due = due; if (BUG) { note.process = 0; }"),
+    ],
+    "a note outlasts its attempt": [
+        ("note.process == attempt.process", "note.process == attempt.process && !BUG"),
+    ],
+    "suspects do not take turns": [
+        ("try_noted_attempt(call.is_suspect", "try_noted_attempt(!BUG && call.is_suspect"),
+    ],
+    "first attempts wait behind retries": [
+        ("call.position.lane = call.is_retry", "call.position.lane = BUG || call.is_retry"),
+    ],
+    "a near limit gives no priority": [
+        ("const bool is_urgent =", "const bool is_urgent = !BUG &&"),
+    ],
+    "retries get no share of the slots": [
+        ("|| cost < least", "|| (!BUG && cost < least)"),
+    ],
+    "no retry comes shortly before the limit": [
+        ("std::min(now + pause, last_firing)",
+         "std::min(now + pause, BUG ? last_reply_at() : last_firing)"),
+    ],
+    "a healthy attempt is noted": [
+        ("  if (is_inherited) {", "  call.needs_note |= BUG;\n  if (is_inherited) {"),
+    ],
+    "a drop delivers no outcome": [
+        ("messages.stage(std::move(outcome));",
+         "BUG ? stage_drop(messages, item) : messages.stage(std::move(outcome));"),
+    ],
+    "a drop conceals that no outcome will come": [
+        ('return "The entity will get no', 'return BUG ? "" : "The entity will get no'),
+    ],
+    "a hung attempt keeps its slot": [
+        ("if (abandoned_ >=", "if (BUG || abandoned_ >="),
+    ],
+    "abandoned threads have no limit": [
+        ("function_->options.abandoned_max", "(BUG ? 1024 : function_->options.abandoned_max)"),
+    ],
+    "a hung performer fails the stop": [
+        ("std::string(performer_label)", 'std::string(BUG ? "" : performer_label)'),
+    ],
 }
 
 if __name__ == "__main__":
