@@ -26,7 +26,7 @@ from processes import TIMEOUT, check, run, run_together, wait_until  # noqa: E40
 
 CASTY, NODE, *CHOSEN = sys.argv[1:]
 FAILURE = "the bank has closed the connection"
-INTERNAL_NAMES = "attempt_order|/user/performer"
+INTERNAL_NAMES = r"attempt_order|/user/performer|/user/\$.*(call_offer|calls_review)"
 
 
 class BankConnection(socketserver.StreamRequestHandler):
