@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "persistence/entities/call_offer.hpp"
 #include "persistence/entities/call_runner.hpp"
 #include "persistence/entities/outside_calls.hpp"
 #include "persistence/messages/noted_attempt.hpp"
@@ -55,7 +56,11 @@ task<errc> note_beginning(entity_state& state, command_batch& batch, const attem
   }
   attempt_note note = note_of_call(messages, open);
   note.message = call->stored().call.name;
-  if (note.process != 0 && note.process != attempt.process) {
+  // After an orderly move, the former owner may be alive although its claim has not arrived yet.
+  // The limit soon ends the attempts anyway, so only a suspect's note counts as a crash then.
+  const bool may_still_run =
+      note.crashes == 0 && call->stored().deadline <= messages.waker().now() + hand_off_time;
+  if (note.process != 0 && note.process != attempt.process && !may_still_run) {
     auto counting =
         count_crash(state, batch, note_key_of_reminder(open.key), note, call->last_reply_at());
     const bool is_held = co_await counting;

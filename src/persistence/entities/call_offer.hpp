@@ -14,6 +14,9 @@
 
 namespace casty::detail {
 
+/// This close to a time limit, an attempt waits neither for the next owner nor for a former one.
+inline constexpr wall_ms hand_off_time = 4000;
+
 /// This node's ownership of the shard of a call. An actor outside of shards never loses its calls.
 class call_owner {
  public:

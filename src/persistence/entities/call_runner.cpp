@@ -30,9 +30,8 @@ constexpr duration report_timeout = duration::seconds(10);
 constexpr duration refused_outcome_pause = duration::seconds(300);  // the next offer ends it
 // After its timeout, a hung attempt delays suspects and a stop for this long. So does an outcome.
 constexpr duration obstruction_max = duration::seconds(300);
-constexpr wall_ms near_limit = 60'000;   // and one timeout
-constexpr wall_ms young_call = 60'000;   // the former owner may not have tried it
-constexpr wall_ms hand_off_time = 4000;  // a nearer limit could pass before the next owner tries
+constexpr wall_ms near_limit = 60'000;  // and one timeout
+constexpr wall_ms young_call = 60'000;  // the former owner may not have tried it
 
 struct report_ended {
   std::string reminder_key;

@@ -139,6 +139,27 @@ TEST_CASE("persistence/entities/call_notes: a held call still ends at its time l
   CHECK(server.unanswered == 1);
 }
 
+TEST_CASE("persistence/entities/call_notes: a note makes no suspect just before the limit") {
+  for (const bool is_near : {false, true}) {
+    mail_server server;
+    till_kit t;
+    server.host(t.kit.system());
+    (void)t.kit.ask<Post>(mailers["a"], "").value();
+
+    for (const auto downtime : {3s, is_near ? 1h - 5s : 60s}) {
+      t.kit.restart();
+      t.kit.advance(downtime);
+      server.host(t.kit.system());
+    }
+
+    const auto records =
+        casty::testkit::detail::stored_records(t.kit.system(), t.kit.journal(), "mailers/a");
+    REQUIRE(records.notes().size() == 1);
+    CHECK(records.notes().begin()->second.crashes == (is_near ? 0 : 1));
+    CHECK(server.attempts.size() == 3);
+  }
+}
+
 TEST_CASE("persistence/entities/call_notes: a former owner cannot begin a noted attempt") {
   till_kit t;
   t.world.work = [](const auto&... /*all*/) {};
