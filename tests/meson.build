@@ -116,6 +116,7 @@ unit_tests = {
     'runtime/messages.cpp',
     'runtime/services/log_thread.cpp',
     'runtime/services/names.cpp',
+    'runtime/services/node_calls.cpp',
     'runtime/services/place_pool.cpp',
     'runtime/services/printable_text.cpp',
     'runtime/services/default_platform.cpp',
@@ -345,7 +346,10 @@ unit_tests = {
   'entities': [
     'persistence/calls.cpp',
     'persistence/detail/key_records.cpp',
+    'persistence/entities/call_notes.cpp',
+    'persistence/entities/call_queue.cpp',
     'persistence/entities/call_runner.cpp',
+    'persistence/entities/tracked_call.cpp',
     'persistence/entities/outside_calls.cpp',
     'persistence/entities/unproven_states.cpp',
     'persistence/entities/call_runner_threads.cpp',
@@ -974,6 +978,24 @@ if not sanitized
 endif
 
 if not sanitized
+  test(
+    'outside_calls_processes',
+    python,
+    args: [
+      files('persistence/entities/call_runner_processes.py'),
+      casty_tool,
+      executable(
+        'call_runner_node',
+        'persistence/entities/call_runner_node.cpp',
+        cpp_args: casty_warnings,
+        dependencies: casty_http_dep,
+        override_options: unoptimized,
+      ),
+    ],
+    suite: 'processes',
+    priority: 1,  # it mostly waits
+    timeout: 600,
+  )
   test(
     'crashing_reminder',
     python,
