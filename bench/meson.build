@@ -354,3 +354,13 @@ if libcrypto.found() and libssl.found()
     endforeach
   endif
 endif
+
+if is_variable('casty_cluster_dep')
+  dead_destinations = executable(
+    'bench_dead_destinations',
+    'calls/dead_destinations.cpp',
+    cpp_args: casty_warnings,
+    dependencies: casty_cluster_dep,
+  )
+  test('bench dead_destinations', dead_destinations, args: '--tiny', suite: 'bench', timeout: 120)
+endif
