@@ -177,7 +177,11 @@ void checker::check_beginning(const call_record& call, const attempt_record& att
   expect(attempt.began <= call.dropped_at + slack, "no attempt begins after a drop", call);
   expect(running_attempts(attempt.process, attempt.began) <= run_.slots,
          "at_once limits the attempts of a node", call);
-  expect(attempt.began <= process_of(attempt).stop_began + slack ||
+  // A command that has run before the stop gets its attempt, and an outage can delay its commit.
+  const auto stop_began = process_of(attempt).stop_began;
+  const bool has_late_commit =
+      &attempt == &call.attempts.front() && call.began <= stop_began && !run_.outages.empty();
+  expect(attempt.began <= stop_began + slack || has_late_commit ||
              call.deadline() - attempt.began <= limit_too_near_for_next_node + slack,
          "a stopping node leaves new attempts to the next node", call);
 }
