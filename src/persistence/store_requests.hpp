@@ -37,6 +37,7 @@ struct load_request {
   std::string entity;
   std::uint64_t previous;
   std::size_t count_max;
+  bool is_step = false;  // see `stepping_journal`
 };
 struct save_request {
   std::string entity;

@@ -61,8 +61,8 @@ void replicator::load(shard_epoch stream, const std::string& entity, events_requ
   };
   current->writes().loading();
   read_later(stream.shard, [=, this] {
-    store_->load(stream.shard, entity, range.previous, range.count_max,
-                 store_.expect<event_page>(then));
+    store_->load_step(stream.shard, entity, range.previous, range.count_max,
+                      store_.expect<event_page>(then));
   });
 }
 

@@ -5,6 +5,7 @@
 #include "casty/runtime/context.hpp"
 #include "core/check.hpp"
 #include "persistence/admission.hpp"
+#include "persistence/stepping_journal.hpp"
 #include "persistence/storage_host.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/services/system_services.hpp"
@@ -144,10 +145,14 @@ pending<snapshot_result> entity_log::load_snapshot() const {
 }
 
 pending<event_page> entity_log::load(std::uint64_t previous, std::size_t count_max) const {
-  return request_timed<event_page>(actor_, *named_, journal_operation::load,
-                                   [&](reply_to<event_page> done) {
-                                     store()->load(*id_, previous, count_max, std::move(done));
-                                   });
+  return request_timed<event_page>(
+      actor_, *named_, journal_operation::load, [&](reply_to<event_page> done) {
+        if (auto* const file = dynamic_cast<stepping_journal*>(&*store())) {
+          file->load_step(*id_, previous, count_max, std::move(done));
+        } else {
+          store()->load(*id_, previous, count_max, std::move(done));
+        }
+      });
 }
 
 void entity_log::continue_after(std::uint64_t sequence) noexcept {

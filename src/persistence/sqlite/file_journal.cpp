@@ -42,6 +42,11 @@ class file_journal::opened_store final : public streams::stream_store {
             std::size_t count_max, reply_to<event_page> done) override {
     query(shard, detail::load_request{std::string(entity), previous, count_max}, std::move(done));
   }
+  void load_step(std::uint32_t shard, std::string_view entity, std::uint64_t previous,
+                 std::size_t count_max, reply_to<event_page> done) override {
+    query(shard, detail::load_request{std::string(entity), previous, count_max, true},
+          std::move(done));
+  }
   void load_snapshot(std::uint32_t shard, std::string_view entity,
                      reply_to<snapshot_result> done) override {
     query(shard, detail::find_request{std::string(entity)}, std::move(done));
@@ -112,6 +117,12 @@ void file_journal::persist_as(const journal_writer& admitted, std::string_view e
                               reply_to<journal_status> done) {
   note_plain_entity(entity);
   grouped_journal::persist_as(admitted, entity, previous, std::move(events), std::move(done));
+}
+
+void file_journal::load_step(std::string_view entity, std::uint64_t previous, std::size_t count_max,
+                             reply_to<event_page> done) {
+  writer().put(std::move(done),
+               detail::load_request{std::string(entity), previous, count_max, true});
 }
 
 streams::journal_contents file_journal::contents() {

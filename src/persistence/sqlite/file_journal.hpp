@@ -14,11 +14,13 @@
 
 #include "persistence/grouped_journal.hpp"
 #include "persistence/sqlite/store.hpp"
+#include "persistence/stepping_journal.hpp"
 
 namespace casty::sqlite {
 
 /// @thread  Any.
 class file_journal final : public detail::grouped_journal<store>,
+                           public detail::stepping_journal,
                            public streams::stream_source,
                            public std::enable_shared_from_this<file_journal> {
  public:
@@ -29,6 +31,8 @@ class file_journal final : public detail::grouped_journal<store>,
                reply_to<journal_status> done) override;
   void persist_as(const journal_writer& admitted, std::string_view entity, std::uint64_t previous,
                   std::vector<stored_value> events, reply_to<journal_status> done) override;
+  void load_step(std::string_view entity, std::uint64_t previous, std::size_t count_max,
+                 reply_to<event_page> done) override;
 
   /// Includes the writes that have begun since the file was opened.
   [[nodiscard]] streams::journal_contents contents() override;

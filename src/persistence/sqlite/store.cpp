@@ -6,6 +6,7 @@
 #include "persistence/numbers.hpp"
 #include "persistence/page_budget.hpp"
 #include "persistence/sqlite/plain_tables.hpp"
+#include "persistence/sqlite/step_deadline.hpp"
 #include "persistence/streams/change_rules.hpp"
 
 namespace casty::sqlite {
@@ -460,7 +461,8 @@ journal_status store::run(const detail::append_request& request) {
 
 event_page store::run(const detail::load_request& request) {
   require_plain_data();
-  const auto& [entity, previous, count_max] = request;
+  const auto& [entity, previous, count_max, is_step] = request;
+  const step_deadline deadline = is_step ? step_deadline(limits_.load_time) : step_deadline();
   event_page page;
   const known_entity* known = find(entity);
   if (known == nullptr) {
@@ -479,6 +481,9 @@ event_page store::run(const detail::load_request& request) {
       return page;
     }
     rows.push_back(value_in(row, entity));
+    if (deadline.has_passed()) {
+      break;
+    }
   }
   page.events = std::move(rows);
   return page;

@@ -159,12 +159,13 @@ bool stream_entities::delete_some(std::int64_t stream, std::size_t bytes) {
 }
 
 event_page stream_entities::load(std::int64_t stream, std::string_view name, std::uint64_t previous,
-                                 std::size_t count_max) {
+                                 std::size_t count_max, step_deadline deadline) {
   const named_row entity = find(stream, name);
   previous = std::max(previous, entity.row.deletion.sequence);
   streams::entity_page_builder page(previous, count_max, entity.row.last);
   scan_places(entity, previous, [&](const record_place& place) {
-    return page.add(*record_of(entity, place, streams::record_kind::events));
+    return page.add(*record_of(entity, place, streams::record_kind::events)) &&
+           !deadline.has_passed();
   });
   return page.finish();
 }

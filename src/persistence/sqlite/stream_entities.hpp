@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "persistence/sqlite/step_deadline.hpp"
 #include "persistence/sqlite/stream_chunks.hpp"
 #include "persistence/sqlite/stream_rows.hpp"
 
@@ -48,7 +49,7 @@ class stream_entities {
 
   // As in `stream_store`.
   [[nodiscard]] event_page load(std::int64_t stream, std::string_view name, std::uint64_t previous,
-                                std::size_t count_max);
+                                std::size_t count_max, step_deadline deadline = {});
   [[nodiscard]] snapshot_result load_snapshot(std::int64_t stream, std::string_view name);
   [[nodiscard]] entity_page names(std::int64_t stream, std::string_view previous,
                                   std::size_t count_max);

@@ -259,7 +259,8 @@ streams::stream_page stream_file::run(const copy_request<read_records>& request)
 event_page stream_file::run(const copy_request<detail::load_request>& request) {
   return query_copy(request, event_page(), [this](auto& copy, const auto& query) {
     return tables_->entities_of(copy, query.entity)
-        .load(copy.stream, query.entity, query.previous, query.count_max);
+        .load(copy.stream, query.entity, query.previous, query.count_max,
+              query.is_step ? step_deadline(limits_.load_time) : step_deadline());
   });
 }
 

@@ -40,6 +40,8 @@ struct stream_limits {
   std::chrono::milliseconds quiet_time = std::chrono::seconds(2);
   /// A step that purges or shrinks the file takes no further work after this time.
   std::chrono::milliseconds step_time = std::chrono::milliseconds(10);
+  /// A load of a replay reads no further record after this time.
+  std::chrono::milliseconds load_time = std::chrono::milliseconds(5);
   /// A file of an earlier release shrinks only in one step, and so only with this content or less.
   std::int64_t rebuilt_bytes_max = std::int64_t{16} << 20U;
   /// Tests turn it off, so that a closed file is like the file of a killed process.

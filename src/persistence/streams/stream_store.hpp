@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "casty/persistence/journal.hpp"
@@ -123,6 +124,11 @@ class stream_store {
   /// Fails with conflict if the journal has events of this entity outside of streams.
   virtual void load(std::uint32_t shard, std::string_view entity, std::uint64_t previous,
                     std::size_t count_max, reply_to<event_page> done) = 0;
+  /// Like `load`, but a file ends the page after a few milliseconds: see `stepping_journal`.
+  virtual void load_step(std::uint32_t shard, std::string_view entity, std::uint64_t previous,
+                         std::size_t count_max, reply_to<event_page> done) {
+    load(shard, entity, previous, count_max, std::move(done));
+  }
   virtual void load_snapshot(std::uint32_t shard, std::string_view entity,
                              reply_to<snapshot_result> done) = 0;
   virtual void entities(std::uint32_t shard, std::string_view previous, std::size_t count_max,

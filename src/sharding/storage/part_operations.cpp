@@ -310,10 +310,14 @@ task<part_values> part_operations::find_unerased(std::string prefix) {
     for (const std::string& name : listed.names) {
       auto loading = reply_of_journal(std::move(open.front()));
       open.pop_front();
-      const event_page page = co_await loading;
-      const bool is_whole =
-          page.events.empty() ? page.last == 0 : page.first + page.events.size() > page.last;
-      if (!is_whole || std::ranges::any_of(page.events, has_data_of_user)) {
+      event_page page = co_await loading;
+      const auto has_data = [&page] { return std::ranges::any_of(page.events, has_data_of_user); };
+      while (!page.events.empty() && page.first + page.events.size() <= page.last && !has_data()) {
+        auto continuing = reply_of_journal(begin_load(
+            self_, store_, name, page.first + page.events.size() - 1, detail::events_a_page));
+        page = co_await continuing;
+      }
+      if (page.events.empty() ? page.last != 0 : has_data()) {
         co_return part_values{.names = std::vector(1, name)};
       }
     }
