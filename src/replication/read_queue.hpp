@@ -24,10 +24,16 @@ class read_queue {
   void add(std::function<void()> read) { waiting_.push_back(std::move(read)); }
   /// The size of the next group. 0 while the last one is at the store.
   [[nodiscard]] std::size_t ready() const noexcept {
-    const std::size_t size = events_of_a_group / std::max<std::size_t>(usual_events_, 1);
-    return store_->ended() < group_end_
+    return waiting_.empty() || store_->ended() < group_end_
                ? 0
-               : std::min(waiting_.size(), std::clamp(size, group_min, group_max));
+               : std::min(waiting_.size(), group_size(usual_events_, (*store_)->usual_read_time()));
+  }
+  /// A read that misses the cache returns few events, so their number alone would hide its cost.
+  [[nodiscard]] static std::size_t group_size(std::size_t events, duration read_time) noexcept {
+    const std::size_t by_events = events_of_a_group / std::max<std::size_t>(events, 1);
+    const auto by_time = static_cast<std::size_t>(time_of_a_group.count() /
+                                                  std::max<std::int64_t>(read_time.count(), 1));
+    return std::clamp(std::min(by_events, by_time), group_min, group_max);
   }
   /// @param count  From `ready`.
   void begin_group(std::size_t count) {
@@ -44,6 +50,7 @@ class read_queue {
  private:
   // Each event may cost a page of a file, so this takes about 5 ms.
   static constexpr std::size_t events_of_a_group = 750;
+  static constexpr duration time_of_a_group = duration::milliseconds(10);
   static constexpr std::size_t group_min = 2;
   static constexpr std::size_t group_max = 128;
 

@@ -63,6 +63,9 @@ class file_journal::opened_store final : public streams::stream_store {
               reply_to<journal_status> done) override {
     source_->writer().put(std::move(done), back_up_store{type_, path, new_id});
   }
+  [[nodiscard]] duration usual_read_time() const noexcept override {
+    return source_->writer().store().usual_read_time();
+  }
   [[nodiscard]] streams::store_findings take_findings() override {
     return source_->writer().store().findings().take(type_);
   }

@@ -76,6 +76,8 @@ class store {
   }
   /// @thread  Any.
   [[nodiscard]] file_findings& findings() const noexcept { return streams_.findings(); }
+  /// @thread  Any.
+  [[nodiscard]] duration usual_read_time() const noexcept { return streams_.usual_read_time(); }
 
   /// Backups, purges, the deletion of erased streams, and the check. Only backups, and the purge
   /// of this process's deletions, delay the end.

@@ -241,7 +241,8 @@ Reply stream_file::query_copy(const copy_request<Request>& request, Reply empty,
     if (copy != nullptr && copy->is_damaged) {
       throw error(errc::corrupt, damaged_.at(copy->stream));
     }
-    return copy == nullptr ? std::move(empty) : query(*copy, request.request);
+    return copy == nullptr ? std::move(empty)
+                           : read_times_.measure([&] { return query(*copy, request.request); });
   });
 }
 

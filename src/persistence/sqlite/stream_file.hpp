@@ -18,6 +18,7 @@
 #include "persistence/sqlite/database.hpp"
 #include "persistence/sqlite/file_findings.hpp"
 #include "persistence/sqlite/file_replacement.hpp"
+#include "persistence/sqlite/read_times.hpp"
 #include "persistence/sqlite/stream_limits.hpp"
 #include "persistence/streams/stream_store.hpp"
 
@@ -70,6 +71,8 @@ class stream_file {
   /// 0 if the file has no store of this type.
   /// @thread  Any.
   [[nodiscard]] std::uint32_t num_shards_of(std::string_view type) const;
+  /// @thread  Any.
+  [[nodiscard]] duration usual_read_time() const noexcept { return read_times_.usual(); }
 
   /// The queries of that copy fail until it is set aside.
   ///
@@ -140,6 +143,7 @@ class stream_file {
 
   database& file_;
   stream_limits limits_;
+  read_times read_times_;
   bool has_tables_ = false;
   bool is_log_checkable_ = false;  // the tables are in the file itself, not only in its log
   bool has_new_store_ = false;

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "casty/core/duration.hpp"
 #include "casty/persistence/journal.hpp"
 #include "persistence/streams/stream_record.hpp"
 
@@ -142,6 +143,9 @@ class stream_store {
   /// and if `path` exists.
   virtual void backup(const std::string& path, store_id new_id, reply_to<journal_status> done) = 0;
 
+  /// The moving average of the time that a read occupies the store, without its wait in the queue.
+  /// Zero if the store does not measure it. Does not wait for the disk.
+  [[nodiscard]] virtual duration usual_read_time() const noexcept { return {}; }
   /// Returns damage and repetitions once. Does not wait for the disk.
   [[nodiscard]] virtual store_findings take_findings() { return {}; }
 };
