@@ -33,6 +33,9 @@ namespace casty::sharding {
 void shard::update_token() {
   if (token_ != nullptr) {
     token_->is_closing.store(hand_off_.is_closing(), std::memory_order_relaxed);
+    if (hand_off_.is_closing()) {
+      host_.wake_long_replays();
+    }
   }
 }
 

@@ -71,6 +71,8 @@ class shard_host {
                                   std::uint64_t round) = 0;
 
   [[nodiscard]] virtual type_limits& limits() const noexcept = 0;
+  /// Ends the waits of the shard's long replays, so that they notice the hand-off.
+  virtual void wake_long_replays() {}
   /// Requests a place under `running_max`. If it has to wait, the grant is reported with the id.
   [[nodiscard]] virtual detail::place_pool::place request_place(const std::string& /*id*/) {
     return {};

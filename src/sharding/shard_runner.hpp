@@ -98,6 +98,7 @@ class shard_runner final : public shard_host {
   [[nodiscard]] bool mark(const actor_handle& entity, const std::string& id,
                           std::uint64_t round) override;
   [[nodiscard]] type_limits& limits() const noexcept override { return limits_; }
+  void wake_long_replays() override { limits_.long_replays.grant_all(number_); }
   [[nodiscard]] detail::place_pool::place request_place(const std::string& id) override;
   void request_eviction(eviction_from source) override;
   [[nodiscard]] cluster::feature_permission permit_keys() override;

@@ -16,6 +16,9 @@ namespace {
 
 // Akka allows 50 recoveries. With more, writes would wait longer, and replays would be no quicker.
 constexpr std::uint32_t replays_max = 64;
+// Each of them has one load in the queue of the store, before the loads of all other entities.
+constexpr std::uint32_t long_replays_max = 4;
+constexpr std::uint32_t shares_of_long_replays = 2;
 constexpr std::uint32_t writes_max = 4096;
 constexpr std::uint32_t shares_of_shards = 4;
 constexpr std::size_t parcel_bytes_min = 256;
@@ -33,6 +36,7 @@ std::string id_of_entity(detail::system_services& system, const detail::cell* en
 type_limits::type_limits(detail::system_services* system, const chosen_limits& chosen,
                          std::uint32_t num_shards, std::shared_ptr<detail::entity_meter> meter)
     : replays(replays_max, num_shards, shares_of_shards),
+      long_replays(long_replays_max, num_shards, shares_of_long_replays),
       writes(writes_max, num_shards, shares_of_shards),
       system_(system),
       chosen_(chosen),

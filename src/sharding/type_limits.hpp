@@ -74,6 +74,7 @@ class type_limits {
   [[nodiscard]] bool may_wait(shard_parcel& parcel, std::size_t queued);
 
   detail::place_pool replays;
+  detail::place_pool long_replays;
   detail::place_pool writes;
   std::optional<detail::place_pool> wake_ups;  // with `waking_max`
   std::optional<detail::place_pool> running;   // with `running_max`

@@ -311,13 +311,17 @@ task<behavior_base> command_batch::run_waiting(void* message, const command_hand
 // False if the ask was skipped: its caller may give up while the entity waits for a place.
 task<bool> command_batch::prepare_handler(const ask_state* ask, bool is_stored) {
   bool is_wanted = true;
-  const auto check_caller = [&] {
-    is_wanted = ask == nullptr || !fencing_token_of(actor())->host->skips(ask, actor());
+  const auto check_caller = [&](replay_moment moment) {
+    if (ask != nullptr) {
+      is_wanted = moment == replay_moment::hand_off
+                      ? !return_requests(actor())
+                      : !fencing_token_of(actor())->host->skips(ask, actor());
+    }
     return is_wanted;
   };
   if (lacks_place()) {
     const bool has_waited = co_await state_->log().place_to_write();
-    if (has_waited && !check_caller()) {
+    if (has_waited && !check_caller(replay_moment::after_wait)) {
       co_return false;
     }
   }
@@ -522,7 +526,7 @@ task<void> command_batch::write_messages() {
   return write();
 }
 
-task<void> command_batch::make_current(std::function<bool()> is_needed) {
+task<void> command_batch::make_current(replay_demand is_needed) {
   co_await write();
   if (!state_->is_current()) {
     CASTY_CHECK(!is_open(), "a recovery would drop the events of an open batch");

@@ -70,7 +70,7 @@ class command_batch {
   /// Writes an open batch, and then recovers if that is necessary.
   ///
   /// @param is_needed  See `entity_log::recover`.
-  [[nodiscard]] task<void> make_current(std::function<bool()> is_needed = {});
+  [[nodiscard]] task<void> make_current(replay_demand is_needed = {});
   /// Makes the entity write the batch, and then handle `command`.
   void write_before(envelope* command);
   /// The draft of the handler that is running. Most commands need none, so the first call makes it.

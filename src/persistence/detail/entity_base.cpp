@@ -78,7 +78,11 @@ task<behavior_base> entity_base::run(void* command, const command_handler& handl
 
 task<behavior_base> entity_base::serve(recovery /*message*/) {
   cell* const self = core_->state.log().actor();
-  return same_after(core_->batch.make_current([self] { return !skip_waiting_asks(self); }));
+  auto recovering = core_->batch.make_current([self](replay_moment moment) {
+    return moment == replay_moment::hand_off ? !return_requests(self) : !skip_waiting_asks(self);
+  });
+  co_await recovering;
+  co_return behavior_base(outcome::same);
 }
 
 task<behavior_base> entity_base::serve(end_of_batch /*message*/) {

@@ -29,7 +29,7 @@ entity_messages& entity_state::messages() {
   return *messages_;
 }
 
-task<void> entity_state::recover(std::function<bool()> is_needed) {
+task<void> entity_state::recover(replay_demand is_needed) {
   const auto recovered = [this] {
     if (messages_ != nullptr) {
       messages_->recovered();
@@ -72,7 +72,7 @@ task<void> entity_state::replay() {
   for (bool has_more = true; has_more;) {
     auto loading = log_.load_next().outcome();
     result<event_page> reply = co_await loading;
-    const event_page page = log_.checked(std::move(reply), "loading events");
+    event_page page = log_.checked(std::move(reply), "loading events");
     if (!page.events.empty() && is_erased_event(page.events.front())) {
       log_.continue_after(page.first - 1);  // the earlier events may be deleted
     }
@@ -87,6 +87,10 @@ task<void> entity_state::replay() {
       const auto apply_event = [&] { return apply(event, sequence); };
       return losses.watch(system_log, log_.id(), event.type, apply_event);
     });
+    if (has_more) {
+      page.events = std::vector<stored_value>();  // thousands of replays may wait here
+      co_await log_.yield_replay(page.last);
+    }
   }
   snapshots_.end_replay(begun);
   early_snapshot_ = snapshots_.was_long_replay(*entity_, log_) ? early_snapshot::after_write

@@ -54,7 +54,7 @@ class entity_state {
   /// Restores the state from the newest snapshot and all events after it.
   ///
   /// @param is_needed  See `entity_log::recover`.
-  [[nodiscard]] task<void> recover(std::function<bool()> is_needed);
+  [[nodiscard]] task<void> recover(replay_demand is_needed);
   void become_partial(const stored_type& stored) {
     snapshots_.become_partial(*entity_, log_, stored);
   }

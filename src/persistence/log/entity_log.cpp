@@ -18,6 +18,8 @@ namespace {
 constexpr unsigned own_outages_max = 3;
 constexpr duration outage_pause = duration::milliseconds(50);
 
+struct replay_cancelled {};
+
 // Never destroyed: actors may still run after `main`.
 const log_place& direct_place() {
   static const auto* const place = new log_place;
@@ -64,31 +66,39 @@ task<void> entity_log::choose_place() {
 
 // A place is never held during a wait for one shard, which could stop the starts of all others.
 task<bool> entity_log::open_and_replay(const std::function<task<void>()>& replay,
-                                       const std::function<bool()>& is_needed,
-                                       unsigned& own_outages) {
+                                       const replay_demand& is_needed, unsigned& own_outages) {
   const bool opens_first = place_->opens_without_call();
   if (opens_first) {
     co_await place_->open(*this, admitted_, own_outages);
   }
-  place_pool::place turn;
-  if (places_ != nullptr) {
-    place_wait queuing(actor_, *places_->replays, places_->shard);
-    (void)co_await queuing;
-    if (is_needed && !is_needed()) {
-      co_return false;
-    }
-    turn = queuing.take();
+  replay_turn turn(actor_, places_, is_needed);
+  const bool has_begun = co_await turn.begin();
+  if (!has_begun) {
+    co_return false;
   }
   if (!opens_first) {
     co_await place_->open(*this, admitted_, own_outages);
   }
   sequence_ = 0;
-  co_await replay();
+  turn_ = &turn;
+  try {
+    co_await replay();
+  } catch (const replay_cancelled&) {
+    co_return false;
+  }
   co_return true;
 }
 
+task<void> entity_log::yield_replay(std::uint64_t last) {
+  CASTY_CHECK(phase_ == phase::replaying, "only a replay has a turn");
+  const bool continues = co_await turn_->continue_with(last - sequence_);
+  if (!continues) {
+    throw replay_cancelled();
+  }
+}
+
 task<void> entity_log::recover(std::function<task<void>()> replay, std::function<void()> recovered,
-                               std::function<bool()> is_needed) {
+                               replay_demand is_needed) {
   phase_ = phase::replaying;
   set_recovering(actor_, true);
   const storage_wait waiting(actor_, true);

@@ -13,6 +13,7 @@
 
 #include "casty/persistence/detail/journal_client.hpp"
 #include "persistence/log/log_place.hpp"
+#include "persistence/log/replay_turn.hpp"
 #include "persistence/log/storage_waits.hpp"
 #include "persistence/log/timed_calls.hpp"
 
@@ -70,10 +71,9 @@ class entity_log {
   /// Opens the log, and calls `replay` to rebuild the state. In a shard, it repeats both while the
   /// journal is unavailable. Then it calls `recovered`, whose failure is one of the recovery.
   ///
-  /// @param is_needed  Called when the replay has its place. With false, the log stays closed.
+  /// @param is_needed  If it cancels the replay, the log stays closed.
   [[nodiscard]] task<void> recover(std::function<task<void>()> replay,
-                                   std::function<void()> recovered,
-                                   std::function<bool()> is_needed = {});
+                                   std::function<void()> recovered, replay_demand is_needed = {});
   /// The state does not match the journal any more.
   void close() noexcept { phase_ = phase::closed; }
 
@@ -92,6 +92,10 @@ class entity_log {
   [[nodiscard]] bool has_gap_before(const event_page& page) const noexcept;
   /// Returns false after the last page. A gap before the page is an error.
   [[nodiscard]] bool apply(const event_page& page, const event_reader& reader);
+  /// Comes after each page but the last one, and lets the replays of other entities pass. A
+  /// cancelled replay ends here with an exception, which `recover` catches.
+  [[nodiscard]] task<void> yield_replay(std::uint64_t last);
+  [[nodiscard]] bool is_long_replay() const noexcept { return turn_->is_long(); }
 
   /// Too many writes of the type are open. A handler should await `place_to_write` first.
   [[nodiscard]] bool lacks_place() const noexcept {
@@ -155,14 +159,14 @@ class entity_log {
   [[nodiscard]] pending<event_page> load(std::uint64_t previous, std::size_t count_max) const;
   [[nodiscard]] task<void> choose_place();
   [[nodiscard]] task<bool> open_and_replay(const std::function<task<void>()>& replay,
-                                           const std::function<bool()>& is_needed,
-                                           unsigned& own_outages);
+                                           const replay_demand& is_needed, unsigned& own_outages);
 
   cell* actor_;
   const std::string* id_;
   const journal* named_;
   std::shared_ptr<const log_place> place_;  // keeps the token of its shard
   const storage_places* places_ = nullptr;  // null: the actor has no limits
+  replay_turn* turn_ = nullptr;             // valid only during `replay`
   log_admission admitted_;
   std::uint64_t sequence_ = 0;
   std::uint32_t appended_ = 0;  // events of the open append

@@ -9,11 +9,15 @@
 
 namespace casty::detail {
 
+struct entity_meter;
+
 /// The limits of a type on this node, as one shard sees them.
 struct storage_places {
   place_pool* replays;
+  place_pool* long_replays;
   place_pool* writes;
   std::uint32_t shard;
+  entity_meter* meter;
 };
 
 /// Lets a coroutine of an actor await a place. The wait has no timeout, because other places are

@@ -5,6 +5,7 @@
 
 #include "casty/core/detail/ask_state.hpp"
 #include "casty/runtime/events.hpp"
+#include "runtime/actor/entity_markers.hpp"
 #include "runtime/messaging/ask_deadlines.hpp"
 #include "runtime/messaging/ask_queue.hpp"
 #include "runtime/messaging/bounded_mailbox.hpp"
@@ -41,6 +42,30 @@ bool is_skipped(const cell* entity, envelope* carrier) noexcept {
   return token != nullptr &&
          (!std::exchange(carried.has_begun, true) || deadline_of(ask).is_expired()) &&
          token->host->skips(ask, entity);
+}
+
+void discard_failed_ask(cell* entity, envelope* carrier) noexcept {
+  worker& worker = *worker::current();
+  if (carrier->kind == envelope_kind::counted) {
+    release_permit_of_message(worker, entity);
+  }
+  discard_traced(take_carried(carrier));
+  worker.count_own_message();
+}
+
+// Only a type with `wait_max` may refuse attempts.
+bool is_returnable(const envelope* queued) noexcept {
+  if (queued->kind == envelope_kind::system || (queued->flags & carrier_flag) == 0) {
+    return false;
+  }
+  const auto& carried = payload_of<identified_message>(const_cast<envelope*>(queued));
+  return carried.request.operations != nullptr && carried.queue != nullptr;
+}
+
+bool needs_this_owner(const envelope* queued) noexcept {
+  const bool is_stop = queued->kind == envelope_kind::system &&
+                       queued->tag == tag_of(system_message::stop_when_idle);
+  return !is_stop && !is_marker(queued) && !is_returnable(queued);
 }
 
 }  // namespace
@@ -139,19 +164,37 @@ envelope* unwrap_lost_ask(envelope* carrier, dead_letter_reason reason) noexcept
 
 // A remembered entity runs without messages, too.
 bool skip_waiting_asks(cell* entity) noexcept {
-  worker& worker = *worker::current();
   bool has_skipped = false;
   for (; !entity->mail.empty() && (entity->mail.first()->flags & carrier_flag) != 0 &&
          is_skipped(entity, const_cast<envelope*>(entity->mail.first()));
        has_skipped = true) {
-    envelope* const carrier = entity->mail.pop();
-    if (carrier->kind == envelope_kind::counted) {
-      release_permit_of_message(worker, entity);
-    }
-    discard_traced(take_carried(carrier));
-    worker.count_own_message();
+    discard_failed_ask(entity, entity->mail.pop());
   }
   return has_skipped && entity->mail.empty() && !entity->rare->needs_lease;
+}
+
+bool return_requests(cell* entity) noexcept {
+  constexpr std::string_view reason = "its shard moves while it replays a long history";
+  const identified_request current = current_request(entity);
+  bool must_stay =
+      entity->rare->needs_lease ||
+      (current.ask != nullptr && (current.operations == nullptr || entity->rare->asks == nullptr));
+  (void)entity->mail.take_first([&must_stay](const envelope* each) {
+    must_stay = must_stay || needs_this_owner(each);
+    return false;
+  });
+  if (must_stay) {
+    return false;
+  }
+  if (current.ask != nullptr) {
+    fail_with_reason(current.ask, errc::unavailable, reason);
+  }
+  while (envelope* const carrier = entity->mail.take_first(is_returnable)) {
+    fail_with_reason(payload_of<identified_message>(carrier).request.ask, errc::unavailable,
+                     reason);
+    discard_failed_ask(entity, carrier);
+  }
+  return true;
 }
 
 envelope* unwrap_identified(cell* actor, envelope* queued) {

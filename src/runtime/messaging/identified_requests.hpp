@@ -42,6 +42,9 @@ void post_identified_first(const identified_request& request, envelope* message)
 /// Skips the late asks at the front of the mailbox, before the entity recovers. True if nothing
 /// else has wanted that start.
 [[nodiscard]] bool skip_waiting_asks(cell* entity) noexcept;
+/// For an entity that is far from ready while its shard moves. If it has only requests that their
+/// senders retry, including the current one, they fail with `unavailable`, and the result is true.
+[[nodiscard]] bool return_requests(cell* entity) noexcept;
 
 /// Returns the message, and gives its id to the actor. Null if the actor does not remember
 /// requests; then the request has failed.

@@ -135,6 +135,8 @@ struct entity_meter {
 
   // The parts of `refused_asks`, by `overload_cause`.
   std::array<std::atomic<std::uint64_t>, overload_causes> refusals = {};
+
+  std::atomic<std::int64_t> long_replays = 0;  // running or waiting: see `replay_turn`
 };
 
 /// The calls of one kind that the entities of a type have offered on this node.

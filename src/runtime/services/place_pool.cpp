@@ -76,6 +76,21 @@ void place_pool::leave(std::uint32_t group, std::uint64_t ticket) noexcept {
   }
 }
 
+void place_pool::grant_all(std::uint32_t group) {
+  decltype(waiting_) granted;
+  {
+    const std::lock_guard lock(mutex_);
+    for (auto each = waiting_.lower_bound({group, 0});
+         each != waiting_.end() && each->first.first == group;) {
+      granted.insert(waiting_.extract(each++));
+      count(group, 1);
+    }
+  }
+  for (const auto& [request, callback] : granted) {
+    callback();
+  }
+}
+
 std::uint32_t place_pool::largest_group() const noexcept {
   const auto largest = std::ranges::max_element(groups_, {}, [](const group_state& each) {
     return each.taken.load(std::memory_order_relaxed);

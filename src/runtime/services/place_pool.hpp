@@ -72,6 +72,8 @@ class place_pool {
   [[nodiscard]] place take(std::uint32_t group);
   /// @param granted  May run on any thread, also after the request has ended. It must not throw.
   [[nodiscard]] place request(std::uint32_t group, std::function<void()> granted);
+  /// Grants all waiting requests of a group, even if the pool is full.
+  void grant_all(std::uint32_t group);
   /// The group with the most places.
   [[nodiscard]] std::uint32_t largest_group() const noexcept;
   /// Returns the groups that have places, one after the other.
