@@ -82,6 +82,10 @@ task<behavior_base> entity_base::serve(recovery /*message*/) {
     return moment == replay_moment::hand_off ? !return_requests(self) : !skip_waiting_asks(self);
   });
   co_await recovering;
+  // Usually a snapshot follows a command, but all callers may have given up.
+  if (core_->state.is_snapshot_urgent() && skip_waiting_asks(self)) {
+    co_await core_->batch.save_snapshot();
+  }
   co_return behavior_base(outcome::same);
 }
 

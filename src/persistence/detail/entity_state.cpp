@@ -95,6 +95,11 @@ task<void> entity_state::replay() {
   snapshots_.end_replay(begun);
   early_snapshot_ = snapshots_.was_long_replay(*entity_, log_) ? early_snapshot::after_write
                                                                : early_snapshot::none;
+  // The write may fail, and cause another replay. That one must not try again.
+  if (early_snapshot_ != early_snapshot::none && log_.is_long_replay() && log_.has_lease() &&
+      !std::exchange(has_hurried_snapshot_, true)) {
+    early_snapshot_ = early_snapshot::due;
+  }
 }
 
 bool entity_state::apply(const stored_value& event, std::uint64_t sequence) {

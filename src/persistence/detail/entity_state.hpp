@@ -91,6 +91,10 @@ class entity_state {
   ///
   /// @param unwritten  Events that the next write will add.
   [[nodiscard]] bool is_snapshot_due(std::size_t unwritten = 0) const noexcept;
+  /// The same after a long replay, which the entity should not have to repeat.
+  [[nodiscard]] bool is_snapshot_urgent() const noexcept {
+    return early_snapshot_ == early_snapshot::due && is_current() && is_snapshot_due();
+  }
   /// If saving fails, the entity continues: all its events are in the journal.
   [[nodiscard]] task<void> save_snapshot();
   /// Deletes the events and snapshots from before an erasure. False if an export prevents that.
@@ -98,6 +102,7 @@ class entity_state {
 
  private:
   // Makes the next start short. It follows a write, so an entity can be read while writes fail.
+  // A long replay is too expensive to wait for one, which may never come.
   enum class early_snapshot : std::uint8_t { none, after_write, due };
 
   void warn_of_endless_events() const;
@@ -116,6 +121,7 @@ class entity_state {
   entity_log log_;
   [[no_unique_address]] entity_snapshots snapshots_;
   bool is_changing_ = false;
+  bool has_hurried_snapshot_ = false;
   early_snapshot early_snapshot_ = early_snapshot::none;
   std::uint32_t requests_stored_again_ = 0;  // with the last snapshot
   request_records requests_;
