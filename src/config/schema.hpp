@@ -114,6 +114,7 @@ void visit_keys(auto& v, maybe_const<replication_settings> auto& settings) {
 void visit_keys(auto& v, maybe_const<actor_settings> auto& settings) {
   v.value("dispatcher", settings.dispatcher, limits{});
   v.value("threads", settings.threads, limits{1, 1024});
+  v.value("replay_version", settings.replay_version, limits{});
   v.section("mailbox", settings.mailbox);
   v.section("supervision", settings.supervision);
   v.section("sharding", settings.sharding);

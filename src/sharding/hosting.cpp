@@ -21,9 +21,14 @@ shard_actors host_entities(clustered_actor_system& node, std::string_view name,
   const std::string type(name);
   const sharding::type_settings chosen = sharding::resolve(node, type, options);
   // NOLINTBEGIN(bugprone-unchecked-optional-access): `resolve` sets both
-  const auto kind = std::make_shared<entity_kind>(
-      make_kind({code, *chosen.journal, type, *chosen.name_prefix, options.snapshots,
-                 options.commands_per_write, services.hosting.version}));
+  const auto kind =
+      std::make_shared<entity_kind>(make_kind({code,
+                                               *chosen.journal,
+                                               type,
+                                               *chosen.name_prefix,
+                                               options.snapshots,
+                                               options.commands_per_write,
+                                               {chosen.replay_version, services.hosting.version}}));
   // NOLINTEND(bugprone-unchecked-optional-access)
   const auto send = [&directory = services.shards, type](const std::string& id,
                                                          open_task&& outcome) {

@@ -134,6 +134,18 @@ spawn_settings spawn_settings_of(const type_config& config, const sharding_optio
           .id_may_set_dispatcher = !own.dispatcher};
 }
 
+// Explicit snapshots outlast every version, so a repaired handler would silently have no effect.
+// `[defaults]` is meant only for the other types.
+std::optional<std::string> replay_version_of(const type_config& config,
+                                             const entity_options& code) {
+  const auto& own = code.replay_version ? code.replay_version : config.entry.replay_version;
+  config.refuse_if(own && own->empty(), "replay_version", "is empty; use a text such as \"1\"");
+  config.refuse_if(own && code.snapshots && code.snapshots->events != 0, "replay_version",
+                   "applies only to default snapshots, but the type has the option snapshots; "
+                   "remove one of them");
+  return own ? own : config.defaults.replay_version;
+}
+
 // Applies the rules that all forms share. The caller has chosen `num_shards` and the limits.
 type_settings settings_of_form(type_form form, const type_config& config,
                                const sharding_options& code, const chosen_limits& limits) {
@@ -191,6 +203,7 @@ type_settings resolve(clustered_actor_system& node, std::string_view type,
   }
   type_settings settings =
       settings_of_form(type_form::hosted, config, common, limits_of(config, code));
+  settings.replay_version = replay_version_of(config, code);
   settings.checks_prefix = !code.name_prefix && !code.starts_empty;
   return settings;
 }
@@ -198,6 +211,8 @@ type_settings resolve(clustered_actor_system& node, std::string_view type,
 type_settings resolve(clustered_actor_system& node, std::string_view type,
                       const sharding_options& code) {
   const type_config config(node, type);
+  config.refuse_if(config.entry.replay_version.has_value(), "replay_version",
+                   "applies only to a type of host(), not to behaviors::sharded; remove the key");
   sharding_options common = code;
   common.num_shards = num_shards_of(node, config, code, sharding_options().num_shards);
   return settings_of_form(type_form::sharded, config, common, limits_of(config, code));

@@ -48,6 +48,7 @@ struct type_settings {
   bool starts_empty = false;
   spawn_settings spawn = {};
   chosen_limits limits = {};
+  std::optional<std::string> replay_version = {};
 
   // These checks depend on whether the user has chosen an option, or has got its default.
   bool checks_prefix = false;       // see prefix_check.hpp

@@ -106,6 +106,7 @@ struct actor_settings {
   std::optional<std::uint32_t> threads = {};  ///< of a type of blocking entities, per node; 16
   sharding_settings sharding = {};
   replication_settings replication = {};
+  std::optional<std::string> replay_version = {};  ///< of a hosted type; see `entity_options`
 
   friend bool operator==(const actor_settings&, const actor_settings&) = default;
 };

@@ -95,8 +95,10 @@ template <class State, class OnEvent, class OnCommand, class... Calls>
         messages_of<commands>::size,
         {std::move(performers.untyped)...},
         detail::names_of_entity<State, messages_of<events>, messages_of<commands>, Calls...>};
-    return entity_behavior<commands>(std::shared_ptr<const detail::entity_code>(new code{
-        std::move(untyped), std::move(initial_state), std::move(on_event), std::move(on_command)}));
+    auto* const made = new code{std::move(untyped), std::move(initial_state), std::move(on_event),
+                                std::move(on_command)};
+    made->untyped_initial_state = std::addressof(made->initial_state);
+    return entity_behavior<commands>(std::shared_ptr<const detail::entity_code>(made));
   }
 }
 

@@ -29,9 +29,9 @@ struct entity_options {
   casty::mailbox mailbox = {.capacity = mailbox::as_configured};
   duration passivate_after = duration::seconds(120);
   /// By default, snapshots are only a cache. One is taken after 100 records, or later if the state
-  /// is larger than they are. No event is deleted, and another build or version of the program
-  /// ignores the snapshot, so a repaired event handler takes effect. With this option, snapshots
-  /// follow the rules of `event_sourced`; `snapshot_policy{}` turns them off.
+  /// is larger than they are. No event is deleted, and `replay_version` decides which
+  /// deployments discard the cache. With this option, snapshots follow the rules of
+  /// `event_sourced`; `snapshot_policy{}` turns them off.
   std::optional<snapshot_policy> snapshots = {};
   std::uint32_t commands_per_write = 64;  ///< at least 1
   bool starts_empty = false;
@@ -46,6 +46,15 @@ struct entity_options {
   std::uint32_t stored_bytes_max = 0;
   duration keep_keys_for = {};
   std::uint32_t keys_max = 0;
+
+  /// The version of the event handlers. Default snapshots stay valid while it is the same, so a
+  /// deployment costs no more than a restart. Choose a text that you have not used before whenever
+  /// the stored events would give another state: after a change of an event handler, or of code or
+  /// settings that it uses. Each entity then replays all its events once.
+  ///
+  /// Without it, every new build or version of the program causes that replay. It must not be
+  /// empty, and cannot be combined with a policy in `snapshots`.
+  std::optional<std::string> replay_version = {};
 };
 
 namespace detail {

@@ -42,7 +42,7 @@ entity_kind make_kind(const kind_settings& settings) {
     refuse_snapshots(settings.type, kind.snapshots.events);
   } else if (!settings.snapshots && kind.code->codec->guess.empty()) {
     kind.snapshots.events = records_of_a_cached_snapshot;
-    kind.cache = cache_label(kind.code->codec->type(), settings.version);
+    kind.cache = cache_label(*kind.code, settings.versions);
   }
   kind.lacks_default_snapshots = !settings.snapshots && !kind.cache;
   kind.meter->type = settings.type;

@@ -10,6 +10,7 @@
 
 #include "casty/persistence/detail/entity_kind.hpp"
 #include "persistence/entities/call_runner.hpp"
+#include "persistence/entities/snapshot_cache.hpp"
 
 namespace casty::detail {
 
@@ -21,7 +22,7 @@ struct kind_settings {
   std::string prefix = {};
   std::optional<snapshot_policy> snapshots = {};
   std::uint32_t commands_per_write = 64;
-  std::string version = {};  // of the program
+  handler_versions versions = {};
 };
 
 /// Returns a kind without its runners.

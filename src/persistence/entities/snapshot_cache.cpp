@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <string>
 
+#include "casty/wire/detail/sorted_tables.hpp"
 #include "persistence/entities/loaded_code.hpp"
 
 namespace casty::detail {
@@ -16,14 +17,33 @@ namespace {
 constexpr std::string_view cache_prefix = "casty.cache/";
 constexpr std::size_t program_digits = 16;
 
+// A class may be unable to encode its initial value, but able to encode later ones.
+std::uint64_t hash_of_initial_state(const entity_code& code) {
+  try {
+    return hash_of_state(*code.codec, code.untyped_initial_state);
+  } catch (...) {
+    return 0;
+  }
+}
+
 }  // namespace
 
-stored_type cache_label(const stored_type& state, std::string_view version) {
-  const std::uint64_t build = hash_of_loaded_code();
+std::uint64_t hash_of_state(const state_codec& codec, const void* state) {
+  wire::detail::sorted_tables tables;  // NOLINT(misc-const-correctness): the encoder changes it
+  const stored_value encoded = codec.save(state);
+  return wire::fingerprint_of_text(
+      {reinterpret_cast<const char*>(encoded.bytes.data()), encoded.bytes.size()});
+}
+
+stored_type cache_label(const entity_code& code, const handler_versions& versions) {
+  const std::string handlers =
+      versions.replay ? "replay " + *versions.replay
+                      : "build " + std::to_string(hash_of_loaded_code()) + ' ' + versions.program;
   std::array<char, program_digits + 1> digits = {};
-  (void)std::snprintf(digits.data(), digits.size(), "%016" PRIx64,
-                      build ^ wire::fingerprint_of_text(version));
-  const wire::type_label& label = state.label();
+  (void)std::snprintf(
+      digits.data(), digits.size(), "%016" PRIx64,
+      wire::fingerprint_of_text(std::to_string(hash_of_initial_state(code)) + ' ' + handlers));
+  const wire::type_label& label = code.codec->type().label();
   const std::string name =
       std::string(cache_prefix).append(digits.data()).append("/").append(label.name);
   return stored_type({name, label.version, label.description});

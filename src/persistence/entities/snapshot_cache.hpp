@@ -1,20 +1,31 @@
 /// @file
 /// The labels of snapshots that are only a cache.
 ///
-/// A snapshot keeps the result of the event handlers that made it. So a default snapshot has the
-/// program in its name: "casty.cache/PROGRAM/STATE". Each other program takes it for one of another
-/// type, and replays the events. Earlier releases do that, too.
+/// A snapshot keeps the result of the event handlers that made it. So a default snapshot has a hash
+/// in its name, "casty.cache/HASH/STATE", which stands for these handlers and the initial state. A
+/// program with another hash takes it for one of another type, and replays the events. Earlier
+/// releases do that, too.
 #pragma once
 
+#include <cstdint>
 #include <optional>
-#include <string_view>
+#include <string>
 
+#include "casty/persistence/detail/entity_kind.hpp"
 #include "casty/persistence/journal.hpp"
 
 namespace casty::detail {
 
-/// The label for this version of the program, and for this build of it.
-[[nodiscard]] stored_type cache_label(const stored_type& state, std::string_view version);
+struct handler_versions {
+  /// See `entity_options::replay_version`. Without it, the build and `program` stand for it.
+  std::optional<std::string> replay = {};
+  std::string program = {};
+};
+
+/// Does not depend on the order of hash tables.
+[[nodiscard]] std::uint64_t hash_of_state(const state_codec& codec, const void* state);
+/// @param code  Has a codec.
+[[nodiscard]] stored_type cache_label(const entity_code& code, const handler_versions& versions);
 /// The label of the state in a cache of any program. Empty for another snapshot.
 [[nodiscard]] std::optional<stored_type> state_in_cache(const stored_type& snapshot);
 

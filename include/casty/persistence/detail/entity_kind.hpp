@@ -32,6 +32,7 @@ struct entity_code {
   std::size_t messages;      // of the protocol
   std::vector<std::shared_ptr<const performer>> performers;
   std::span<const wire::detail::named_value> names;  // of the state, events, commands and calls
+  const void* untyped_initial_state = nullptr;
 };
 
 template <class State, class Events, class Commands, class... Calls>
