@@ -30,6 +30,7 @@ shard_actors host_entities(clustered_actor_system& node, std::string_view name,
                                                options.commands_per_write,
                                                {chosen.replay_version, services.hosting.version}}));
   // NOLINTEND(bugprone-unchecked-optional-access)
+  kind->lacks_replay_version = kind->cache && !chosen.replay_version;
   const auto send = [&directory = services.shards, type](const std::string& id,
                                                          open_task&& outcome) {
     if (const actor_handle shard = sharding::find_shard_actor(directory, type, id);

@@ -9,6 +9,7 @@
 #include "casty/persistence/detail/lost_fields_log.hpp"
 #include "casty/runtime/detail/exception_text.hpp"
 #include "persistence/entities/snapshot_cache.hpp"
+#include "persistence/entities/snapshot_checks.hpp"
 #include "persistence/entities/unproven_states.hpp"
 #include "persistence/messages/message_format.hpp"
 #include "persistence/storage_host.hpp"
@@ -102,10 +103,15 @@ task<entity_snapshots::start> entity_snapshots::restore(entity_base& entity, ent
     } else if (snapshot_result found = log.checked(std::move(reply), "loading a snapshot");
                found.newest) {
       begun.newest = found.newest->sequence;
+      const stored_type* const own = cache_label_of(entity);
+      const bool is_sample = own != nullptr && found.newest->state.type == *own &&
+                             snapshot_sample::is_chosen(entity, log, begun.newest);
       try {
         auto admitting = admit(entity, log, *found.newest);
         if (const bool is_usable = co_await admitting; is_usable) {
-          co_await load(entity, log, *found.newest);
+          auto reading = is_sample ? load_sample(entity, log, *found.newest)
+                                   : load(entity, log, *found.newest);
+          co_await reading;
           begun.has_newest = log.sequence() == begun.newest || is_erased_event(found.newest->state);
         }
       } catch (const unreadable_snapshot& failure) {
@@ -156,6 +162,7 @@ task<bool> entity_snapshots::admit(const entity_base& entity, const entity_log& 
   if (const std::optional<stored_type> state = state_in_cache(snapshot.state.type)) {
     auto checking = has_all_events(log, snapshot.sequence);
     if (const bool has_events = co_await checking; has_events) {
+      log_discarded_cache(entity, log);
       co_return false;
     }
     snapshot.state.type = *state;
@@ -215,6 +222,18 @@ task<void> entity_snapshots::load(entity_base& entity, entity_log& log,
     warn_of_lost_fields(logger_of(log), log.id(), outdated.stored.name, lost);
   } else if (is_outdated && !is_newer && lacks_fields(outdated.stored, outdated.state)) {
     log_defaulted(logger_of(log), outdated);
+  }
+}
+
+// Events of a later program may have fields that this one skips. Their snapshot is still whole.
+task<void> entity_snapshots::load_sample(entity_base& entity, entity_log& log,
+                                         const stored_snapshot& snapshot) {
+  snapshot_sample sample;
+  co_await sample.rebuild(entity, log, snapshot.sequence);
+  const bool has_skipped_fields = std::exchange(is_partial_, false);
+  co_await load(entity, log, snapshot);
+  if (!has_skipped_fields && log.sequence() == snapshot.sequence) {
+    sample.compare(entity, log);
   }
 }
 
@@ -283,9 +302,11 @@ void entity_snapshots::erased(std::uint64_t sequence) noexcept {
 
 task<void> entity_snapshots::save(entity_base& entity, entity_log& log, std::uint64_t sequence) {
   const std::uint32_t keep = std::max(entity.snapshots().keep, 1U);
+  check_unversioned_history(entity, log);
   const auto encode = [&] {
     stored_snapshot made{sequence, entity.codec()->save(entity.state())};
     set_size(made.state);
+    check_state_size(entity, log, made.state.bytes.size());
     if (const stored_type* const cache = cache_label_of(entity);
         cache != nullptr && !is_explicit_) {
       made.state.type = *cache;

@@ -78,6 +78,9 @@ class entity_snapshots {
                                  stored_snapshot& snapshot);
   [[nodiscard]] task<void> load(entity_base& entity, entity_log& log,
                                 const stored_snapshot& snapshot);
+  /// Like `load`, but also compares the snapshot with its events.
+  [[nodiscard]] task<void> load_sample(entity_base& entity, entity_log& log,
+                                       const stored_snapshot& snapshot);
   /// Adds the snapshots of earlier incarnations to `kept_`.
   [[nodiscard]] task<void> load_list(const entity_log& log);
 

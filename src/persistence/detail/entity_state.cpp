@@ -12,6 +12,7 @@
 #include "casty/persistence/detail/lost_fields_log.hpp"
 #include "core/check.hpp"
 #include "persistence/current_failure.hpp"
+#include "persistence/entities/snapshot_checks.hpp"
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/messaging/limited_log.hpp"
 #include "runtime/services/system_services.hpp"
@@ -93,6 +94,7 @@ task<void> entity_state::replay() {
     }
   }
   snapshots_.end_replay(begun);
+  check_unversioned_history(*entity_, log_);
   early_snapshot_ = snapshots_.was_long_replay(*entity_, log_) ? early_snapshot::after_write
                                                                : early_snapshot::none;
   // The write may fail, and cause another replay. That one must not try again.

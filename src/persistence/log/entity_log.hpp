@@ -81,6 +81,7 @@ class entity_log {
   /// For events that replace earlier ones, so that the oldest event that is left is a beginning.
   [[nodiscard]] task<void> replay_from_oldest(event_reader reader);
   [[nodiscard]] pending<snapshot_result> load_snapshot() const;
+  [[nodiscard]] pending<event_page> load(std::uint64_t previous, std::size_t count_max) const;
   /// Loads the oldest event that is left.
   [[nodiscard]] pending<event_page> load_oldest() const { return load(0, 1); }
   [[nodiscard]] pending<event_page> load_next() const { return load_after(sequence_); }
@@ -156,7 +157,6 @@ class entity_log {
   enum class phase : std::uint8_t { closed, replaying, ready, writing, in_doubt };
 
   [[nodiscard]] const journal& store() const noexcept { return place_->store(*this); }
-  [[nodiscard]] pending<event_page> load(std::uint64_t previous, std::size_t count_max) const;
   [[nodiscard]] task<void> choose_place();
   [[nodiscard]] task<bool> open_and_replay(const std::function<task<void>()>& replay,
                                            const replay_demand& is_needed, unsigned& own_outages);

@@ -162,6 +162,7 @@ struct hosted_meter {
   std::string type;  // constant, like the size of `calls`
   std::deque<call_meter> calls;
   std::atomic<std::uint64_t> failed_commands = 0;
+  std::atomic<std::uint64_t> stale_snapshots = 0;  // see `snapshot_sample`
   log_limit log;
 };
 
@@ -195,7 +196,8 @@ struct system_measures {
   log_limit dead_letter_log;
   log_limit journal_log;
   log_limit poison_log;
-  locked<std::set<const void*>> unproven_states;  // the types that were logged
+  locked<std::set<const void*>> unproven_states;            // the types that were logged
+  locked<std::map<std::string, unsigned>> snapshot_checks;  // counts, by the check and the type
   stuck_reasons stuck_work;
   log_limit refusal_log;                      // of commands beyond a limit of stored messages
   locked<std::set<const void*>> newer_types;  // the labels of stored types that were logged

@@ -57,6 +57,8 @@ struct entity_kind {
   std::optional<stored_type> cache = {};
   /// The options leave the snapshots to casty, but the state is not proven.
   bool lacks_default_snapshots = false;
+  /// The type could have that option, so it is hosted.
+  bool lacks_replay_version = false;
   std::shared_ptr<hosted_meter> meter = {};
   std::vector<actor_handle> runners = {};  // one for each performer
 };
