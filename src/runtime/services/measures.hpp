@@ -137,6 +137,9 @@ struct entity_meter {
   std::array<std::atomic<std::uint64_t>, overload_causes> refusals = {};
 
   std::atomic<std::int64_t> long_replays = 0;  // running or waiting: see `replay_turn`
+  // The idempotency keys of the running entities, and their memory.
+  std::atomic<std::int64_t> keys = 0;
+  std::atomic<std::int64_t> key_bytes = 0;
 };
 
 /// The calls of one kind that the entities of a type have offered on this node.
