@@ -272,8 +272,9 @@ class actor_system {
   /// During the termination, SIGTERM has no effect, and SIGINT ends the process. A signal that is
   /// repeated within 100 ms counts once.
   ///
-  /// @returns  The result of `terminate`. Also false if a node has left with the last copy of
-  ///           replicated data in memory, which the other nodes have failed to take.
+  /// @returns  The result of `terminate`, except that a hung performer does not count: its call is
+  ///           stored. Also false if a node has left with the last copy of replicated data in
+  ///           memory, which the other nodes have failed to take.
   /// @throws   `casty::error` with bad_argument if the system runs on a platform of the caller.
   bool run_until_signal();
 
