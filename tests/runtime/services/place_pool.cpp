@@ -27,6 +27,23 @@ TEST_CASE("runtime/services/place_pool: requests are granted in their order") {
   CHECK((granted == "24" && last.is_granted()));
 }
 
+TEST_CASE("runtime/services/place_pool: grant_all ends the waits of one group") {
+  place_pool pool(1, 2);
+  std::string granted;
+  std::vector<place_pool::place> closing(3);
+  for (place_pool::place& each : closing) {
+    each = pool.request(0, [&] { granted += 'c'; });
+  }
+  const place_pool::place other = pool.request(1, [&] { granted += 'o'; });
+
+  pool.grant_all(0);
+  CHECK((granted == "cc" && closing[2].is_granted() && !other.is_granted()));
+  closing.resize(1);
+  CHECK(granted == "cc");
+  closing.clear();
+  CHECK(granted == "cco");
+}
+
 TEST_CASE("runtime/services/place_pool: a group that hangs keeps only its share") {
   place_pool pool(8, 10, 4);
   std::vector<place_pool::place> hanging(5);
