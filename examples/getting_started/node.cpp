@@ -43,7 +43,7 @@ void run_node(int number) {
       .storage = "sqlite:" + folder + "/rooms.db"});
   casty::observer observer(node, {.port = static_cast<std::uint16_t>(9460 + number)});
 
-  node.host(rooms, room(), {.num_shards = 12});
+  node.host(rooms, room(), {.num_shards = 12, .replay_version = "1"});
   observer.set_ready();  // after the last type
 
   std::ofstream(folder + "/pid") << getpid() << '\n';

@@ -11,7 +11,7 @@ constexpr casty::entity_type<Room> rooms("rooms");
 
 int main() try {
   casty::clustered_actor_system node({.name = "museum", .storage = "sqlite:service.db"});
-  node.host(rooms, room());
+  node.host(rooms, room(), {.replay_version = "1"});
 
   casty::http_gateway api(node, {.port = 8080});
   api.expose<Admit>(rooms);
