@@ -253,6 +253,24 @@ if is_variable('casty_cluster_dep')
     suite: 'bench',
     timeout: 300,
   )
+  aged_node = executable(
+    'bench_aged_node',
+    'replication/aged_node.cpp',
+    'support/slow_reads.cpp',
+    cpp_args: casty_warnings,
+    dependencies: cluster_dep,
+  )
+  test(
+    'bench run aged',
+    python,
+    args: [
+      files('run'), 'aged',
+      '--build', meson.project_build_root(), '--tiny', '--filter', 'small|turnover',
+    ],
+    depends: aged_node,
+    suite: 'bench',
+    timeout: 600,
+  )
 endif
 
 test('bench goals', python, args: files('support/goals_test.py'), suite: 'bench')

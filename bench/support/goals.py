@@ -27,6 +27,16 @@ CATCH_UP = "A new node copies a shard, under load"
 OVERLOAD = "2 and 10 times the capacity for 60 s"
 SERVICE = "The job, beside other stores; the factors state how much faster casty is"
 SERVICE_COSTS = "Costs of the job"
+AGED_SERVICE = "A service with a long history, and slow reads"
+AGED_PHASES = {  # in the order in which they run
+    "check": "daily check",
+    "failover": "failover with reminders",
+    "erasure": "erasure",
+    "restart": "rolling restart",
+    "update": "rolling update",
+    "absence": "return of a node",
+    "unversioned": "update without `replay_version`",
+}
 
 
 @dataclasses.dataclass
@@ -366,6 +376,20 @@ def overload():
                        unit="x")
             yield Goal(OVERLOAD, f"{row}: replies 10 s later", f"{path}/recovered", at_least=99,
                        **percent)
+
+
+def aged_service():
+    for phase, what in AGED_PHASES.items():
+        for size in ("small", "large"):
+            for group in ("unrelated",) if phase == "unversioned" else ("unrelated", "old"):
+                yield Goal(AGED_SERVICE, f"{what}, {size}: failed requests, {group}",
+                           f"aged/{size}/{phase}/{group}/failed", 0, unit="")
+        yield Goal(AGED_SERVICE, f"{what}: unrelated 99th percentile, large over small",
+                   f"aged/large/{phase}/unrelated/p99", 2,
+                   over=f"aged/small/{phase}/unrelated/p99", unit="x")
+    for kind in ("resident", "heap"):
+        yield Goal(AGED_SERVICE, f"turnover: {kind} memory for each passivated id",
+                   f"aged/turnover/{kind}", unit="B")
 
 
 def build_cost():

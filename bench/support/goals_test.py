@@ -14,7 +14,7 @@ sys.dont_write_bytecode = True
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "bench"))
 
-from support import failures, figures, goals, increments, ledger, plot
+from support import aged, aged_cluster, failures, figures, goals, increments, ledger, plot
 
 RATES = {"caf": 10, "erlang": 3}
 
@@ -86,7 +86,7 @@ class Verdicts(unittest.TestCase):
         known = [(goal.table, goal.what)
                  for goal in (*goals.all_goals(), *goals.cluster(), *goals.failures(),
                               *goals.replication(), *goals.data(), *goals.catch_up(),
-                              *goals.service())]
+                              *goals.service(), *goals.aged_service())]
         self.assertEqual(len(known), len(set(known)))
 
 
@@ -122,6 +122,28 @@ class Failures(unittest.TestCase):
             measured = ledger.failover_seconds(f"nodes: 3\nfailover_seconds: {seconds}\n")
             self.assertEqual(judge(goal, {goal.bench: [measured * 1e9]})["verdict"], verdict)
         self.assertRaises(RuntimeError, ledger.failover_seconds, "nodes: 3\n")
+
+
+class Aged(unittest.TestCase):
+    def test_a_failed_request_counts_in_the_percentile(self):
+        outcomes = [aged.Outcome(1, "")] * 98 + [aged.Outcome(9, "timeout"), aged.Outcome(10, "")]
+        self.assertEqual(aged.summary("old", outcomes),
+                         {"old/sent": 100, "old/failed": 1, "old/p99": 9, "old/longest": 10})
+
+    def test_only_old_entities_without_a_replay_version_may_fail(self):
+        measured = {f"aged/large/{phase}/{group}/failed": [1]
+                    for phase in goals.AGED_PHASES for group in ("old", "unrelated")}
+        missed = {goal.bench for goal in goals.aged_service()
+                  if judge(goal, measured)["verdict"] == "missed"}
+        self.assertEqual(set(measured) - missed, {"aged/large/unversioned/old/failed"})
+
+    def test_a_filter_selects_sizes_and_phases(self):
+        self.assertEqual(aged.selected("update"), {"small": ["update"], "large": ["update"]})
+        self.assertEqual(aged.selected("large/check|turn"), {"large": ["check"], "turnover": []})
+
+    def test_a_node_logs_the_text_that_counts_as_a_slow_store(self):
+        source = ROOT / "src/replication/list_keeper.cpp"
+        self.assertIn(aged_cluster.SLOW_STORE, source.read_text())
 
 
 class Plot(unittest.TestCase):

@@ -6,7 +6,7 @@ import re
 import shutil
 from collections.abc import Iterator
 
-from support import data, failures, increments, ledger, names, overload, service
+from support import aged, data, failures, increments, ledger, names, overload, service
 
 
 @dataclasses.dataclass(frozen=True)
@@ -95,6 +95,9 @@ def of_suite(suite: str, options: argparse.Namespace) -> Iterator[Need]:
     elif suite == "overload":
         if overload.selected(options.filter):
             yield program("overload_node")
+    elif suite == "aged":
+        if aged.selected(options.filter):
+            yield program("aged_node")
     else:
         yield from of_servers(suite, options)
 

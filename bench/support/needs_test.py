@@ -52,6 +52,7 @@ class Selection(unittest.TestCase):
             ("data", "data_node", NONE),
             ("catch_up", "counter_node", NONE),
             ("overload", "overload_node", NONE),
+            ("aged --filter large/update", "aged_node", NONE),
         ):
             with self.subTest(arguments):
                 arguments += " --no-rivals"

@@ -73,16 +73,17 @@ class Servers:
         self.processes.append(Process(list(command), self.folder / f"{name}.log"))
         return self.processes[-1]
 
-    def wait_until(self, what: str, condition: Callable[[], object]) -> None:
+    def wait_until(self, what: str, condition: Callable[[], object], timeout: float = TIMEOUT,
+                   pause: float = 0.05) -> None:
         """A condition that cannot reach its server does not hold yet."""
-        deadline = time.monotonic() + TIMEOUT
+        deadline = time.monotonic() + timeout
         while time.monotonic() < deadline:
             self.check_running()
             with contextlib.suppress(OSError):
                 if condition():
                     return
-            time.sleep(0.05)
-        raise RuntimeError(f"waited {TIMEOUT} s for {what}")
+            time.sleep(pause)
+        raise RuntimeError(f"waited {timeout} s for {what}")
 
     def check_running(self) -> None:
         for each in self.processes:
