@@ -27,6 +27,14 @@ inline constexpr casty::sqlite::stream_limits tiny_limits{.inbox_weight = 12'000
                                                           .quiet_time = std::chrono::hours(1),
                                                           .purges_at_end = false};
 
+/// Each step of the writer then does the least that it may.
+[[nodiscard]] constexpr casty::sqlite::stream_limits with_least_steps(
+    casty::sqlite::stream_limits limits = tiny_limits) {
+  limits.step_time = limits.load_time = {};
+  limits.step_reads_min = 0;
+  return limits;
+}
+
 struct stream_files {
   /// Without syncs, which only cost time unless the power fails.
   [[nodiscard]] casty::journal journal(const casty::sqlite::stream_limits& limits = {}) const {

@@ -194,6 +194,13 @@ std::int64_t database::last_row() const noexcept {
 
 std::int64_t database::changed_rows() const noexcept { return ::sqlite3_changes64(open_.get()); }
 
+unsigned database::page_reads() const noexcept {
+  int count = 0;
+  int highest = 0;
+  ::sqlite3_db_status(open_.get(), SQLITE_DBSTATUS_CACHE_MISS, &count, &highest, 0);
+  return static_cast<unsigned>(count);
+}
+
 bool database::in_transaction() const noexcept {
   return open_ != nullptr && ::sqlite3_get_autocommit(open_.get()) == 0;
 }

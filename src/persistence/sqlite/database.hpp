@@ -53,6 +53,8 @@ class database {
   [[nodiscard]] std::int64_t last_row() const noexcept;
   /// By the last statement that has changed a table.
   [[nodiscard]] std::int64_t changed_rows() const noexcept;
+  /// Counts the pages that were not in the cache of SQLite. It may wrap around.
+  [[nodiscard]] unsigned page_reads() const noexcept;
   [[nodiscard]] bool in_transaction() const noexcept;
   [[nodiscard]] bool has_table(std::string_view name);
   /// Runs SQLite's `quick_check` or `integrity_check`.

@@ -1,5 +1,7 @@
 #include "persistence/sqlite/file_backup.hpp"
 
+#include <algorithm>
+
 #include <sqlite3.h>
 
 #include "persistence/sqlite/file_check.hpp"
@@ -25,9 +27,15 @@ file_backup::file_backup(database& source, const std::string& path)
 file_backup::~file_backup() = default;
 
 // One sync at the end would stall the journal for as long as the disk needs for the whole file.
-bool file_backup::step(std::size_t bytes) {
+bool file_backup::step(std::size_t bytes, step_deadline deadline) {
   constexpr std::size_t page_bytes = 4096;
-  const int code = ::sqlite3_backup_step(backup_.get(), static_cast<int>(bytes / page_bytes + 1));
+  constexpr std::size_t round_pages = 8;
+  int code = SQLITE_OK;
+  for (std::size_t left = (bytes / page_bytes) + 1; left != 0 && code == SQLITE_OK;) {
+    const std::size_t pages = std::min(left, round_pages);
+    code = ::sqlite3_backup_step(backup_.get(), static_cast<int>(pages));
+    left = deadline.has_passed() ? 0 : left - pages;
+  }
   if (code != SQLITE_OK && code != SQLITE_DONE) {
     backup_.reset();  // gives the connection the text of the error
     copy_->fail(code);
@@ -57,7 +65,7 @@ bool file_backup::check_step() {
     check_ = std::make_unique<file_check>(*copy_, verify_next, true);
   }
   try {
-    return !check_->advance();
+    return !check_->advance(step_deadline(stream_limits().step_time));
   } catch (const stream_damage& damage) {
     if (tables_->find_stream(damage.stream()) != nullptr) {
       throw;

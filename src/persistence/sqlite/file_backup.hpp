@@ -8,6 +8,7 @@
 
 #include "persistence/sqlite/database.hpp"
 #include "persistence/sqlite/page_scrubber.hpp"
+#include "persistence/sqlite/step_deadline.hpp"
 #include "persistence/sqlite/unfinished_file.hpp"
 
 struct sqlite3_backup;
@@ -30,7 +31,7 @@ class file_backup {
   ~file_backup();
 
   /// Copies about so many bytes. Call it between transactions. True if the copy is complete.
-  [[nodiscard]] bool step(std::size_t bytes);
+  [[nodiscard]] bool step(std::size_t bytes, step_deadline deadline = {});
   [[nodiscard]] bool is_complete() const noexcept { return backup_ == nullptr; }
   /// The complete copy, for changes before `check_step`.
   [[nodiscard]] database& open_copy();

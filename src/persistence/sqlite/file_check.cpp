@@ -73,18 +73,19 @@ constexpr std::chrono::nanoseconds check_pause_max = std::chrono::seconds(1);
 
 void file_check::start_after(clock::duration delay) noexcept {
   deadline_ = clock::now() + delay;
+  has_verified_ = false;
   tree_ = 0;
   last_key_.clear();
   last_stream_ = 0;
   type_checksums_.clear();
 }
 
-std::optional<stream_damage> file_check::step() {
+std::optional<stream_damage> file_check::step(step_deadline end) {
   const clock::time_point began = clock::now();
   deadline_.reset();
   std::optional<stream_damage> found;
   try {
-    if (!advance()) {
+    if (!advance(end)) {
       return found;
     }
   } catch (const stream_damage& damage) {
@@ -102,18 +103,23 @@ std::optional<stream_damage> file_check::step() {
   return found;
 }
 
-bool file_check::advance() {
-  if (tree_ == checked_trees.size()) {
-    return verify_next_ && verify_next_(last_stream_);
+// The indexes of streams come first, so that the loads after a failover find them verified.
+bool file_check::advance(step_deadline end) {
+  if (!has_verified_ && verify_next_ && verify_next_(last_stream_)) {
+    return true;
   }
-  if (!read_rows()) {
+  has_verified_ = true;
+  if (tree_ == checked_trees.size()) {
+    return false;
+  }
+  if (!read_rows(end)) {
     ++tree_;
     last_key_.clear();
   }
   return true;
 }
 
-bool file_check::read_rows() {
+bool file_check::read_rows(step_deadline end) {
   const checked_tree& tree = checked_trees.at(tree_);
   const std::string table = tree.table;
   const std::string key = tree.key;
@@ -148,7 +154,7 @@ bool file_check::read_rows() {
       throw stream_damage(checked.table, checked.id, "a row with a wrong checksum");
     }
     bytes += check_row_bytes + row.bytes(0).size();
-    if (bytes >= check_step_bytes) {
+    if (bytes >= check_step_bytes || end.has_passed()) {
       last_key_ = row.literals_from(7);
       return true;
     }

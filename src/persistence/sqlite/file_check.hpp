@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "persistence/sqlite/database.hpp"
+#include "persistence/sqlite/step_deadline.hpp"
 #include "persistence/sqlite/stream_rows.hpp"
 
 namespace casty::sqlite {
@@ -36,25 +37,26 @@ class file_check {
   /// Of the next step. Nothing before the start, and after the end of a pass.
   [[nodiscard]] std::optional<clock::time_point> deadline() const noexcept { return deadline_; }
   [[nodiscard]] bool is_due() const noexcept { return deadline_ && *deadline_ <= clock::now(); }
-  /// Reads about 128 KiB, or the index of one stream. It tries again after a failed read.
+  /// Reads about 128 KiB, or less if `end` passes. It tries again after a failed read.
   ///
   /// @returns  The damage of a stream. The next step continues behind it.
   /// @throws   `failure` with corrupt for other damage, which ends the pass.
-  [[nodiscard]] std::optional<stream_damage> step();
+  [[nodiscard]] std::optional<stream_damage> step(step_deadline end = {});
   /// Like `step`, but it also throws `stream_damage`, and the failure of a read.
   ///
   /// @returns  False at the end of the pass.
-  [[nodiscard]] bool advance();
+  [[nodiscard]] bool advance(step_deadline end = {});
 
  private:
   // False at the end of the tree.
-  [[nodiscard]] bool read_rows();
+  [[nodiscard]] bool read_rows(step_deadline end);
   void check_value(const execution& row);
 
   database& file_;
   stream_verifier verify_next_;
   bool reads_values_;
   std::optional<clock::time_point> deadline_;
+  bool has_verified_ = false;  // all streams
   std::size_t tree_ = 0;
   std::string last_key_;          // as SQL; empty at the beginning of a tree
   std::int64_t last_stream_ = 0;  // that was verified

@@ -59,6 +59,13 @@ class file_journal::opened_store final : public streams::stream_store {
               reply_to<event_stream_page> done) override {
     query(shard, detail::read_request{previous, count_max}, std::move(done));
   }
+  [[nodiscard]] bool use_steps() noexcept override {
+    uses_steps_ = true;
+    return true;
+  }
+  void await_deletions(std::uint32_t shard, reply_to<journal_status> done) override {
+    query(shard, apply_deletions(), std::move(done));
+  }
   void backup(const std::string& path, streams::store_id new_id,
               reply_to<journal_status> done) override {
     source_->writer().put(std::move(done), back_up_store{type_, path, new_id});
@@ -88,13 +95,15 @@ class file_journal::opened_store final : public streams::stream_store {
 
   template <class Request, class Reply>
   void query(std::uint32_t shard, Request request, reply_to<Reply> done) {
-    source_->writer().put(std::move(done), copy_request<Request>{type_, shard, std::move(request)});
+    source_->writer().put(std::move(done),
+                          copy_request<Request>{type_, shard, std::move(request), uses_steps_});
   }
 
   std::shared_ptr<file_journal> source_;
   std::string type_;
   std::uint32_t num_shards_;
   bool has_entities_ = false;
+  bool uses_steps_ = false;
 };
 
 file_journal::file_journal(const std::string& path, const sqlite_options& options, const char* vfs,

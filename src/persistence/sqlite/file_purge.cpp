@@ -91,10 +91,12 @@ void file_purge::move_streams() {
     return;
   }
   const clock::time_point end = clock::now() + limits_.step_time;
+  const step_deadline deadline(limits_.step_time, file_, limits_.step_reads_min);
   file_.execute("BEGIN");
   for (bool has_time = true; has_time && !unmoved_.empty(); has_time = clock::now() < end) {
-    streams_.purge(unmoved_.back());
-    unmoved_.pop_back();
+    if (streams_.purge(unmoved_.back(), deadline)) {
+      unmoved_.pop_back();
+    }
   }
   streams_.before_commit();
   file_.execute("COMMIT");

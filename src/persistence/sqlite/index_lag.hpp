@@ -32,6 +32,10 @@ class index_lag {
   [[nodiscard]] bool is_due(const stream_limits& limits) const noexcept;
   /// The records are twice as many as are due, or they may replace other records.
   [[nodiscard]] bool is_urgent(const stream_limits& limits) const noexcept;
+  /// The steps between commits do not keep up with the writes.
+  [[nodiscard]] bool is_excessive(const stream_limits& limits) const noexcept {
+    return weight_ >= 8 * limits.lag_weight;
+  }
 
  private:
   [[nodiscard]] std::size_t due_weight(const stream_limits& limits) const noexcept;

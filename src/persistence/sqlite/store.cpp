@@ -307,7 +307,7 @@ void store::work_in_background() {
 
 void store::continue_check() {
   try {
-    if (const std::optional<stream_damage> damage = check_.step()) {
+    if (const auto damage = check_.step(step_deadline(limits_.step_time))) {
       streams_.note_damage(*damage);
     }
   } catch (const failure& failed) {
@@ -329,6 +329,10 @@ void store::remove_deleted_data() {
     has_writes_ = true;
     begin();
     streams_.delete_erased_rows();
+    commit();
+  } else if (streams_.is_behind()) {
+    begin();
+    streams_.continue_indexing();
     commit();
   } else {
     purge_.shrink();

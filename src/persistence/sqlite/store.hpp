@@ -79,14 +79,14 @@ class store {
   /// @thread  Any.
   [[nodiscard]] duration usual_read_time() const noexcept { return streams_.usual_read_time(); }
 
-  /// Backups, purges, the deletion of erased streams, and the check. Only backups, and the purge
-  /// of this process's deletions, delay the end.
+  /// Backups, purges, the deletion of erased streams, indexing, and the check. Only backups, and
+  /// the purge of this process's deletions, delay the end.
   [[nodiscard]] bool has_background_work(bool is_ending) const noexcept {
     return streams_.has_backups() ||
            (damage_.empty() &&
             (purge_.delays_end() ||
              (!is_ending && (streams_.has_erased_rows() || check_.is_due() || purge_.is_due() ||
-                             purge_.is_shrink_due()))));
+                             streams_.is_behind() || purge_.is_shrink_due()))));
   }
   [[nodiscard]] std::optional<file_check::clock::time_point> background_deadline() const noexcept {
     if (!damage_.empty()) {

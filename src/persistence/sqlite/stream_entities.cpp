@@ -13,6 +13,12 @@ namespace {
 
 // Limits the memory for the deletion of a long history.
 constexpr std::size_t replaced_records_max = 16'384;
+// With a deadline, records are removed in rounds that double between these sizes. A scattered
+// record costs a read of the disk, while adjacent records of one round share a write.
+constexpr std::size_t removal_round_min = 4;
+constexpr std::size_t removal_round_max = 32;
+// Limits the memory of a batch.
+constexpr std::size_t batch_rows_max = 16'384;
 // The first repetitions are enough for the log.
 constexpr std::size_t repeats_max = 16;
 
@@ -26,8 +32,8 @@ stream_entities::stream_entities(database& file, stream_chunks& chunks, std::siz
                             "WHERE stream = ? AND name <= ? ORDER BY name DESC")),
       following_(file.prepare("SELECT content, checksum, name FROM stream_entities "
                               "WHERE stream = ? AND name > ? ORDER BY name")),
-      all_rows_(
-          file.prepare("SELECT content, checksum, name FROM stream_entities WHERE stream = ?")),
+      all_rows_(file.prepare("SELECT content, checksum, name FROM stream_entities "
+                             "WHERE stream = ? AND name >= ? ORDER BY name")),
       put_(file.prepare("INSERT OR REPLACE INTO stream_entities VALUES(?, ?, ?, ?)")),
       find_run_(file.prepare("SELECT content, checksum, last FROM stream_runs "
                              "WHERE stream = ? AND name = ? AND last > ? ORDER BY last")),
@@ -43,32 +49,50 @@ stream_entities::stream_entities(database& file, stream_chunks& chunks, std::siz
 
 void stream_entities::begin_stream(std::int64_t stream) { write({stream, "", {}}); }
 
-std::uint64_t stream_entities::add(std::int64_t stream, std::span<const record_head> records) {
+void stream_entities::begin_batch(std::int64_t stream, step_deadline deadline,
+                                  std::size_t work_min) {
+  batch_ = {stream, deadline, work_min,
+            deadline.is_set() ? removal_round_min : replaced_records_max};
   sum_change_ = 0;
-  // The records of each entity form a list, in the order of the stream.
-  std::map<std::string_view, std::size_t> firsts;
-  std::vector<std::size_t> next(records.size());
-  for (std::size_t at = records.size(); at-- != 0;) {
-    if (records[at].kind != streams::record_kind::epoch) {
-      next[at] = std::exchange(firsts.try_emplace(records[at].entity, SIZE_MAX).first->second, at);
-    }
+}
+
+bool stream_entities::add(const record_head& record) {
+  if (is_batch_over()) {
+    return false;
   }
-  for (const auto& [name, first] : firsts) {
-    named_row entity = find_or_link(stream, name);
-    for (std::size_t at = first; at != SIZE_MAX; at = next[at]) {
-      const record_head& record = records[at];
-      if (record.kind == streams::record_kind::events) {
-        add_events(entity, record);
-      } else if (record.kind == streams::record_kind::snapshot) {
-        add_snapshot(entity.row, record);
-      } else {
-        add_deletion(entity, record);
-      }
-    }
-    write(entity);
+  if (batch_.rows.size() >= batch_rows_max) {
+    write_batch();
   }
-  chunks_.remove(stream, replaced_);
+  ++batch_.work;
+  if (record.kind == streams::record_kind::events) {
+    add_events(row_in_batch(record.entity), record);
+  } else if (record.kind == streams::record_kind::snapshot) {
+    add_snapshot(row_in_batch(record.entity).row, record);
+  } else if (record.kind == streams::record_kind::deletion) {
+    return add_deletion(row_in_batch(record.entity), record);
+  }
+  return true;
+}
+
+std::uint64_t stream_entities::finish_batch() {
+  write_batch();
+  chunks_.remove(batch_.stream, replaced_);
   return sum_change_;
+}
+
+bool stream_entities::is_batch_over() const noexcept {
+  return batch_.work > batch_.work_min && batch_.deadline.has_passed();
+}
+
+void stream_entities::replace(std::uint64_t index) {
+  ++batch_.work;
+  replaced_.push_back(index);
+  if (replaced_.size() >= batch_.replaced_max) {
+    chunks_.remove(batch_.stream, replaced_);
+    if (batch_.replaced_max < removal_round_max) {
+      batch_.replaced_max *= 2;
+    }
+  }
 }
 
 void stream_entities::add_events(named_row& entity, const record_head& events) {
@@ -99,30 +123,31 @@ void stream_entities::add_snapshot(entity_row& entity, const record_head& snapsh
   const auto place =
       std::ranges::lower_bound(snapshots, snapshot.number, {}, &record_place::sequence);
   if (place != snapshots.end() && place->sequence == snapshot.number) {
-    replaced_.push_back(std::exchange(place->index, snapshot.index));
+    replace(std::exchange(place->index, snapshot.index));
   } else {
     snapshots.insert(place, {snapshot.number, snapshot.index});
   }
   if (snapshots.size() > snapshot.keep) {
     const auto first_kept = snapshots.end() - static_cast<std::ptrdiff_t>(snapshot.keep);
     std::for_each(snapshots.begin(), first_kept,
-                  [this](const record_place& each) { replaced_.push_back(each.index); });
+                  [this](const record_place& each) { replace(each.index); });
     snapshots.erase(snapshots.begin(), first_kept);
   }
 }
 
 // A run that still has events keeps the places of its deleted ones.
-void stream_entities::add_deletion(named_row& entity, const record_head& deletion) {
+//
+// An interrupted deletion leaves the rows as a deletion of fewer events would, and its record stays
+// unindexed. So earlier releases complete it, too, before they reply to a query.
+bool stream_entities::add_deletion(named_row& entity, const record_head& deletion) {
   entity_row& row = entity.row;
   if (deletion.number < row.deletion.sequence) {
-    replaced_.push_back(deletion.index);
-    return;
+    replace(deletion.index);
+    return true;
   }
-  const record_place earlier = std::exchange(row.deletion, {deletion.number, deletion.index});
-  if (earlier.index != 0) {
-    replaced_.push_back(earlier.index);
-  }
+  const record_place earlier = row.deletion;
   std::uint64_t last_removed = 0;
+  bool is_complete = true;
   scan_places(entity, earlier.sequence, [&](const record_place& place) {
     if (place.sequence > deletion.number) {
       if (last_removed != deletion.number) {
@@ -130,24 +155,34 @@ void stream_entities::add_deletion(named_row& entity, const record_head& deletio
       }
       return false;
     }
-    last_removed = place.sequence;
-    replaced_.push_back(place.index);
-    if (replaced_.size() >= replaced_records_max) {
-      chunks_.remove(entity.stream, replaced_);
+    is_complete = last_removed == 0 || !is_batch_over();
+    if (is_complete) {
+      last_removed = place.sequence;
+      replace(place.index);
     }
-    return true;
+    return is_complete;
   });
+  const std::uint64_t deleted = is_complete ? deletion.number : last_removed;
+  row.deletion = {deleted, is_complete ? deletion.index : earlier.index};
+  if (is_complete && earlier.index != 0) {
+    replace(earlier.index);
+  }
   if (earlier.sequence < row.newest.previous) {
-    delete_runs_
-        .bind(entity.stream, bytes_of_name(entity.name), detail::stored_bound(deletion.number))
+    delete_runs_.bind(entity.stream, bytes_of_name(entity.name), detail::stored_bound(deleted))
         .step();
   }
   std::erase_if(row.newest.places,
-                [&](const record_place& each) { return each.sequence <= deletion.number; });
-  row.last = std::max(row.last, deletion.number);
+                [&](const record_place& each) { return each.sequence <= deleted; });
+  row.last = std::max(row.last, deleted);
+  return is_complete;
+}
+
+std::uint64_t stream_entities::deleted_to(std::int64_t stream, std::string_view name) {
+  return find(stream, name).row.deletion.sequence;
 }
 
 bool stream_entities::delete_some(std::int64_t stream, std::size_t bytes) {
+  partial_sums_.erase(stream);
   constexpr std::size_t row_bytes = 512;  // a deletion takes about as long as so many of a chunk
   for (statement* const deletion : {&delete_some_runs_, &delete_some_entities_}) {
     deletion->bind(stream, detail::stored_bound(bytes / row_bytes + 1)).step();
@@ -181,7 +216,7 @@ snapshot_result stream_entities::load_snapshot(std::int64_t stream, std::string_
 }
 
 entity_page stream_entities::names(std::int64_t stream, std::string_view previous,
-                                   std::size_t count_max) {
+                                   std::size_t count_max, step_deadline deadline) {
   entity_page page;
   std::string next = find_nearest(stream, previous).row.next;
   execution row = following_.bind(stream, bytes_of_name(previous));
@@ -194,23 +229,37 @@ entity_page stream_entities::names(std::int64_t stream, std::string_view previou
     if (entity.last != 0 && !next.starts_with(detail::claims_prefix)) {
       page.entities.push_back(next);
     }
+    if (page.entities.size() < count_max && deadline.has_passed()) {
+      page.status = streams::unfinished_query();
+      page.entities.push_back(next);
+      break;
+    }
     next = std::move(entity.next);
   }
   return page;
 }
 
 event_stream_page stream_entities::events(std::int64_t stream, std::uint64_t previous,
-                                          std::uint64_t end, std::size_t count_max) {
-  streams::event_page_builder page(previous, count_max);
+                                          std::uint64_t end, std::size_t count_max,
+                                          step_deadline deadline) {
+  streams::event_page_builder builder(previous, count_max);
+  std::uint64_t stopped_at = 0;
   chunks_.scan(stream, previous, end, [&](const streams::record_ptr& record) {
-    if (record->kind != streams::record_kind::events) {
-      return true;
-    }
     // Compaction has removed a record with one event if the event is deleted.
     const bool may_hide = record->values.size() > 1;
-    return page.add(*record, may_hide ? find(stream, record->entity).row.deletion.sequence : 0);
+    if (record->kind == streams::record_kind::events &&
+        !builder.add(*record, may_hide ? deleted_to(stream, record->entity) : 0)) {
+      return false;
+    }
+    stopped_at = record->index < end && deadline.has_passed() ? record->index : 0;
+    return stopped_at == 0;
   });
-  return page.finish();
+  event_stream_page page = builder.finish();
+  if (stopped_at != 0) {
+    page.status = streams::unfinished_query();
+    page.events.push_back({stopped_at, {}, 0, stored_value::of(0)});
+  }
+  return page;
 }
 
 stream_entities::named_row stream_entities::find_nearest(std::int64_t stream,
@@ -233,16 +282,30 @@ stream_entities::named_row stream_entities::find(std::int64_t stream, std::strin
   return found.name == name ? std::move(found) : named_row{stream, std::string(name), {}};
 }
 
-stream_entities::named_row stream_entities::find_or_link(std::int64_t stream,
-                                                         std::string_view name) {
-  named_row found = find_nearest(stream, name);
-  if (found.name == name) {
-    return found;
+stream_entities::named_row& stream_entities::row_in_batch(std::string_view name) {
+  const auto later = batch_.rows.lower_bound(name);
+  if (later != batch_.rows.end() && later->first == name) {
+    return later->second;
   }
-  named_row added{stream, std::string(name), {}};
-  added.row.next = std::exchange(found.row.next, added.name);
-  write(found);
-  return added;
+  named_row found = find_nearest(batch_.stream, name);
+  std::string key = found.name;
+  named_row& stored = batch_.rows.try_emplace(later, std::move(key), std::move(found))->second;
+  if (stored.name == name) {
+    return stored;
+  }
+  named_row added{.stream = batch_.stream, .name = std::string(name), .row = {}, .is_new = true};
+  return batch_.rows.emplace_hint(later, name, std::move(added))->second;
+}
+
+void stream_entities::write_batch() {
+  for (auto each = batch_.rows.begin(); each != batch_.rows.end();) {
+    named_row& entity = each->second;
+    if (++each != batch_.rows.end() && each->second.is_new) {
+      each->second.row.next = std::exchange(entity.row.next, each->first);
+    }
+    write(entity);
+  }
+  batch_.rows.clear();
 }
 
 void stream_entities::write(const named_row& entity) {
@@ -251,13 +314,25 @@ void stream_entities::write(const named_row& entity) {
   const row_key key{stream_table::entities, entity.stream, 0, entity.name};
   const std::int64_t checksum = row_checksum(key, buffer_.view());
   put_.bind(entity.stream, bytes_of_name(entity.name), checksum, buffer_.view()).step();
-  sum_change_ += static_cast<std::uint64_t>(checksum) - entity.checksum;
+  const std::uint64_t change = static_cast<std::uint64_t>(checksum) - entity.checksum;
+  sum_change_ += change;
+  if (const auto partial = partial_sums_.find(entity.stream);
+      partial != partial_sums_.end() && entity.name < partial->second.next) {
+    partial->second.sum += change;
+  }
 }
 
-std::uint64_t stream_entities::sum_of(std::int64_t stream) {
-  std::uint64_t sum = 0;
-  for (execution row = all_rows_.bind(stream); row.step();) {
-    (void)checked_content({stream_table::entities, stream, 0, name_of_bytes(row.bytes(2))}, row);
+std::optional<std::uint64_t> stream_entities::sum_of(std::int64_t stream, step_deadline deadline) {
+  const auto earlier = partial_sums_.extract(stream);
+  const std::string first = earlier.empty() ? std::string() : earlier.mapped().next;
+  std::uint64_t sum = earlier.empty() ? 0 : earlier.mapped().sum;
+  for (execution row = all_rows_.bind(stream, bytes_of_name(first)); row.step();) {
+    const std::string_view name = name_of_bytes(row.bytes(2));
+    (void)checked_content({stream_table::entities, stream, 0, name}, row);
+    if (deadline.has_passed() && name > first) {
+      partial_sums_[stream] = {std::string(name), sum};
+      return std::nullopt;
+    }
     sum += static_cast<std::uint64_t>(row.number(1));
   }
   return sum;

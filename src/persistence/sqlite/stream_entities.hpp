@@ -5,7 +5,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <span>
+#include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -36,13 +37,24 @@ class stream_entities {
   stream_entities(database& file, stream_chunks& chunks, std::size_t places_per_run);
 
   void begin_stream(std::int64_t stream);
-  /// Makes the next records of a stream visible, and removes the records that they replace. They
-  /// are in its chunks.
+
+  /// Begins a batch, which indexes the next records of a stream, and writes each row only once.
   ///
-  /// @returns  The change of `sum_of`.
-  std::uint64_t add(std::int64_t stream, std::span<const record_head> records);
-  /// Reads all rows of entities, and adds their checksums.
-  [[nodiscard]] std::uint64_t sum_of(std::int64_t stream);
+  /// @param work_min  So many records are indexed or removed even after the deadline.
+  void begin_batch(std::int64_t stream, step_deadline deadline, std::size_t work_min);
+  /// Makes a record visible, and removes the records that it replaces. All are in chunks.
+  ///
+  /// @returns  False if the deadline has passed. The next batch must then begin with this record.
+  ///           Each batch makes some progress.
+  [[nodiscard]] bool add(const record_head& record);
+  /// Returns the change of the stream's sum.
+  [[nodiscard]] std::uint64_t finish_batch();
+
+  /// Adds the checksums of the rows of entities. Returns nothing if the deadline passes first. The
+  /// next call then continues, and batches may run in between.
+  [[nodiscard]] std::optional<std::uint64_t> sum_of(std::int64_t stream, step_deadline deadline);
+  /// The sequence number up to which the events of an entity are removed.
+  [[nodiscard]] std::uint64_t deleted_to(std::int64_t stream, std::string_view name);
   [[nodiscard]] std::vector<repeat> take_repeats() noexcept { return std::exchange(repeats_, {}); }
   /// Deletes about so many bytes of an erased stream. False if it had no rows.
   bool delete_some(std::int64_t stream, std::size_t bytes);
@@ -52,10 +64,11 @@ class stream_entities {
                                 std::size_t count_max, step_deadline deadline = {});
   [[nodiscard]] snapshot_result load_snapshot(std::int64_t stream, std::string_view name);
   [[nodiscard]] entity_page names(std::int64_t stream, std::string_view previous,
-                                  std::size_t count_max);
+                                  std::size_t count_max, step_deadline deadline = {});
   /// @param end  Of the visible records.
   [[nodiscard]] event_stream_page events(std::int64_t stream, std::uint64_t previous,
-                                         std::uint64_t end, std::size_t count_max);
+                                         std::uint64_t end, std::size_t count_max,
+                                         step_deadline deadline = {});
 
  private:
   struct named_row {
@@ -63,18 +76,35 @@ class stream_entities {
     std::string name;
     entity_row row;
     std::uint64_t checksum = 0;  // as stored
+    bool is_new = false;         // no other row names it yet
+  };
+  struct open_batch {
+    std::int64_t stream = 0;
+    step_deadline deadline = {};
+    std::size_t work_min = 0;
+    std::size_t replaced_max = 0;
+    std::size_t work = 0;
+    // Not yet written. With a new entity, it also has the stored row before that entity.
+    std::map<std::string, named_row, std::less<>> rows = {};
+  };
+  struct partial_sum {
+    std::string next;  // the sum covers the rows before this name
+    std::uint64_t sum = 0;
   };
 
   // The entity, or else the one before it.
   [[nodiscard]] named_row find_nearest(std::int64_t stream, std::string_view name);
   // With an empty row if the stream does not have the entity.
   [[nodiscard]] named_row find(std::int64_t stream, std::string_view name);
-  [[nodiscard]] named_row find_or_link(std::int64_t stream, std::string_view name);
+  [[nodiscard]] named_row& row_in_batch(std::string_view name);
+  [[nodiscard]] bool is_batch_over() const noexcept;
+  void replace(std::uint64_t index);
+  void write_batch();
   void write(const named_row& entity);
 
   void add_events(named_row& entity, const record_head& events);
   void add_snapshot(entity_row& entity, const record_head& snapshot);
-  void add_deletion(named_row& entity, const record_head& deletion);
+  [[nodiscard]] bool add_deletion(named_row& entity, const record_head& deletion);
   // Passes the places with events above `previous` to `take`, until it returns false.
   void scan_places(const named_row& entity, std::uint64_t previous,
                    const std::function<bool(const record_place&)>& take);
@@ -85,7 +115,9 @@ class stream_entities {
   database& file_;
   stream_chunks& chunks_;
   std::size_t places_per_run_;
-  std::vector<std::uint64_t> replaced_;  // indexes of records that `add` has yet to remove
+  open_batch batch_;
+  std::map<std::int64_t, partial_sum> partial_sums_;  // by stream
+  std::vector<std::uint64_t> replaced_;  // indexes of records that the batch has yet to remove
   std::uint64_t sum_change_ = 0;
   std::vector<repeat> repeats_;
   wire::byte_buffer buffer_;

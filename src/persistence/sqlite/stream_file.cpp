@@ -42,7 +42,7 @@ void purge_backup(database& copy, const stream_limits& limits) {
   }
   copy.execute("BEGIN");
   stream_tables tables(copy, limits);
-  for (const std::int64_t stream : tables.streams_of_copies()) {
+  for (const std::int64_t stream : tables.begin_purge()) {
     tables.purge(stream);
   }
   while (tables.has_erased_streams()) {
@@ -246,41 +246,73 @@ Reply stream_file::query_copy(const copy_request<Request>& request, Reply empty,
   });
 }
 
+// On a full disk, each step would be rolled back, and the query would never end.
+step_deadline stream_file::deadline_of_query(bool is_step) const noexcept {
+  return is_step && !loses_changes_
+             ? step_deadline(limits_.load_time, file_, limits_.step_reads_min)
+             : step_deadline();
+}
+
+template <class Reply, class Request, class Query>
+Reply stream_file::query_index(const copy_request<Request>& request,
+                               std::optional<std::string_view> entity, const Query& query) {
+  return query_copy(request, Reply(), [&](open_copy& copy, const Request& /*request*/) {
+    stream_entities* const index =
+        tables_->try_entities_of(copy, entity, deadline_of_query(request.is_step));
+    return index == nullptr ? detail::refusal<Reply>(streams::unfinished_query())
+                            : query(*index, copy);
+  });
+}
+
 streams::stream_page stream_file::run(const copy_request<read_records>& request) {
   return query_copy(
-      request, streams::stream_page{.is_last = true}, [this](auto& copy, const auto& query) {
+      request, streams::stream_page{.is_last = true}, [&](auto& copy, const auto& query) {
+        stream_chunks& chunks = tables_->chunks_of(copy, deadline_of_query(request.is_step));
+        const step_deadline deadline = deadline_of_query(request.is_step);
         streams::record_page_builder page(copy.stored.state.end, query.bytes_max);
-        tables_->chunks_of(copy).scan(
-            copy.stream, query.previous, copy.stored.state.end,
-            [&page](streams::record_ptr record) { return page.add(std::move(record)); });
+        chunks.scan(copy.stream, query.previous, copy.stored.state.end,
+                    [&](streams::record_ptr record) {
+                      return page.add(std::move(record), deadline.has_passed());
+                    });
         return page.finish();
       });
 }
 
 event_page stream_file::run(const copy_request<detail::load_request>& request) {
-  return query_copy(request, event_page(), [this](auto& copy, const auto& query) {
-    return tables_->entities_of(copy, query.entity)
-        .load(copy.stream, query.entity, query.previous, query.count_max,
-              query.is_step ? step_deadline(limits_.load_time) : step_deadline());
+  const detail::load_request& query = request.request;
+  return query_index<event_page>(request, query.entity, [&](auto& index, auto& copy) {
+    return index.load(copy.stream, query.entity, query.previous, query.count_max,
+                      query.is_step ? step_deadline(limits_.load_time) : step_deadline());
   });
 }
 
 snapshot_result stream_file::run(const copy_request<detail::find_request>& request) {
-  return query_copy(request, snapshot_result(), [this](auto& copy, const auto& query) {
-    return tables_->entities_of(copy, query.entity).load_snapshot(copy.stream, query.entity);
+  const std::string& entity = request.request.entity;
+  return query_index<snapshot_result>(request, entity, [&](auto& index, auto& copy) {
+    return index.load_snapshot(copy.stream, entity);
   });
 }
 
 entity_page stream_file::run(const copy_request<detail::list_request>& request) {
-  return query_copy(request, entity_page(), [this](auto& copy, const auto& query) {
-    return tables_->entities_of(copy).names(copy.stream, query.previous, query.count_max);
+  return query_index<entity_page>(request, {}, [&](auto& index, auto& copy) {
+    return index.names(copy.stream, request.request.previous, request.request.count_max,
+                       deadline_of_query(request.is_step));
   });
 }
 
 event_stream_page stream_file::run(const copy_request<detail::read_request>& request) {
-  return query_copy(request, event_stream_page(), [this](auto& copy, const auto& query) {
-    return tables_->entities_of(copy).events(
-        copy.stream, query.previous, streams::visible_end(copy.stored.state), query.count_max);
+  return query_index<event_stream_page>(request, {}, [&](auto& index, auto& copy) {
+    return index.events(copy.stream, request.request.previous,
+                        streams::visible_end(copy.stored.state), request.request.count_max,
+                        deadline_of_query(request.is_step));
+  });
+}
+
+journal_status stream_file::run(const copy_request<apply_deletions>& request) {
+  return query_copy(request, journal_status(), [&](auto& copy, const auto& /*query*/) {
+    return tables_->apply_large_deletions(copy, deadline_of_query(request.is_step))
+               ? journal_status()
+               : streams::unfinished_query();
   });
 }
 
@@ -323,6 +355,7 @@ void stream_file::after_commit() {
   newly_described_.clear();
   is_deleting_ = false;
   if (tables_ != nullptr) {
+    loses_changes_ = loses_changes_ && !tables_->has_changes();
     tables_->after_commit();
     if (std::exchange(has_new_store_, false)) {
       publish_num_shards();
@@ -344,6 +377,7 @@ void stream_file::roll_back() noexcept {
     deletes_erased_rows_ = false;
   }
   if (tables_ != nullptr && tables_->has_changes()) {
+    loses_changes_ = true;
     tables_.reset();
   }
 }
@@ -359,7 +393,7 @@ bool stream_file::continue_backup(bool is_purged) {
       backup_ = std::make_unique<file_backup>(file_, backups_.front().request.path);
     }
     if (!backup_->is_complete()) {
-      if (backup_->step(limits_.step_bytes)) {
+      if (backup_->step(limits_.step_bytes, {limits_.step_time, file_, limits_.step_reads_min})) {
         database& copy = backup_->open_copy();
         if (!is_purged || tables_ == nullptr) {  // without the tables, erased rows are not deleted
           purge_backup(copy, limits_);
@@ -407,12 +441,18 @@ std::vector<std::int64_t> stream_file::begin_purge() {
   prepare_log();
   deletes_erased_rows_ = true;
   return naming_file([this] {
-    return tables() == nullptr ? std::vector<std::int64_t>() : tables_->streams_of_copies();
+    return tables() == nullptr ? std::vector<std::int64_t>() : tables_->begin_purge();
   });
 }
 
-void stream_file::purge(std::int64_t stream) {
-  naming_file([&] { tables()->purge(stream); });
+bool stream_file::purge(std::int64_t stream, step_deadline deadline) {
+  return naming_file([&] { return tables()->purge(stream, deadline); });
+}
+
+bool stream_file::is_behind() const noexcept { return tables_ != nullptr && tables_->is_behind(); }
+
+void stream_file::continue_indexing() {
+  naming_file([this] { tables_->continue_indexing(); });
 }
 
 bool stream_file::take_deletions() noexcept {

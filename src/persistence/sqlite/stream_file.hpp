@@ -19,6 +19,7 @@
 #include "persistence/sqlite/file_findings.hpp"
 #include "persistence/sqlite/file_replacement.hpp"
 #include "persistence/sqlite/read_times.hpp"
+#include "persistence/sqlite/step_deadline.hpp"
 #include "persistence/sqlite/stream_limits.hpp"
 #include "persistence/streams/stream_store.hpp"
 
@@ -46,12 +47,14 @@ struct read_records {
   std::uint64_t previous;
   std::size_t bytes_max;
 };
-/// A request of `event_journal`, or `read_records`, for one copy.
+struct apply_deletions {};
+/// A request of `event_journal`, or one of these two, for one copy.
 template <class Request>
 struct copy_request {
   std::string type;
   std::uint32_t shard;
   Request request;
+  bool is_step = false;  // see `stream_store::use_steps`
 };
 
 /// A part of `sqlite::store`, with the same rules. It creates its tables at the first `describe`.
@@ -94,6 +97,7 @@ class stream_file {
   [[nodiscard]] snapshot_result run(const copy_request<detail::find_request>& request);
   [[nodiscard]] entity_page run(const copy_request<detail::list_request>& request);
   [[nodiscard]] event_stream_page run(const copy_request<detail::read_request>& request);
+  [[nodiscard]] journal_status run(const copy_request<apply_deletions>& request);
   [[nodiscard]] journal_status run(const back_up_store& request);
 
   /// The replicated type that has or had events of this entity in the file.
@@ -122,7 +126,9 @@ class stream_file {
   /// Returns the streams for `purge`. Call it between transactions.
   [[nodiscard]] std::vector<std::int64_t> begin_purge();
   // As in `stream_tables`.
-  void purge(std::int64_t stream);
+  [[nodiscard]] bool purge(std::int64_t stream, step_deadline deadline);
+  [[nodiscard]] bool is_behind() const noexcept;
+  void continue_indexing();
   [[nodiscard]] bool take_deletions() noexcept;
 
  private:
@@ -138,6 +144,10 @@ class stream_file {
   template <class Reply, class Request, class Query>
   [[nodiscard]] Reply query_copy(const copy_request<Request>& request, Reply empty,
                                  const Query& query);
+  template <class Reply, class Request, class Query>
+  [[nodiscard]] Reply query_index(const copy_request<Request>& request,
+                                  std::optional<std::string_view> entity, const Query& query);
+  [[nodiscard]] step_deadline deadline_of_query(bool is_step) const noexcept;
   void require_description(const std::string& type) const;
   void publish_num_shards();
 
@@ -149,6 +159,7 @@ class stream_file {
   bool has_new_store_ = false;
   bool deletes_erased_rows_ = true;
   bool is_deleting_ = false;
+  bool loses_changes_ = false;  // the last transaction with changes was rolled back
   std::map<std::int64_t, std::string> damaged_;  // the reasons, by stream
   std::optional<replacement> replaced_;
   std::set<std::string> described_;           // types, since that replacement

@@ -38,10 +38,12 @@ struct stream_limits {
   std::chrono::milliseconds purge_delay = std::chrono::seconds(20);
   /// A file without writes for this time is quiet, and its deletions do not wait any longer.
   std::chrono::milliseconds quiet_time = std::chrono::seconds(2);
-  /// A step that purges or shrinks the file takes no further work after this time.
+  /// A step that indexes, checks, purges or shrinks takes no further work after this time.
   std::chrono::milliseconds step_time = std::chrono::milliseconds(10);
-  /// A load of a replay reads no further record after this time.
+  /// A step of a query reads no further record after this time.
   std::chrono::milliseconds load_time = std::chrono::milliseconds(5);
+  /// Most steps also continue until they have read so many pages: see `step_deadline`.
+  unsigned step_reads_min = 4;
   /// A file of an earlier release shrinks only in one step, and so only with this content or less.
   std::int64_t rebuilt_bytes_max = std::int64_t{16} << 20U;
   /// Tests turn it off, so that a closed file is like the file of a killed process.

@@ -8,43 +8,9 @@
 
 namespace casty::sqlite {
 
-namespace {
-
-using open_copy = stream_tables::open_copy;
-
-void append_in_memory(open_copy& copy, const streams::stream_change& change) {
-  streams::apply_to_state(copy.stored.state, change);
-  if (change.kind == streams::change_kind::append) {
-    for (const streams::record_ptr& record : change.records) {
-      copy.inbox.push_back(record);
-      copy.inbox_weight += inbox_weight(*record);
-      if (record->kind == streams::record_kind::snapshot ||
-          record->kind == streams::record_kind::deletion) {
-        copy.deletions_end = record->index;
-      }
-    }
-  }
-}
-
-std::span<const streams::record_ptr> unwritten_records(const open_copy& copy) {
-  return std::span(copy.inbox).subspan(copy.written_records);
-}
-
-std::size_t records_up_to(const streams::record_list& records, std::uint64_t index) {
-  const auto later = std::ranges::partition_point(
-      records, [index](const streams::record_ptr& each) { return each->index <= index; });
-  return static_cast<std::size_t>(later - records.begin());
-}
-
-// Of the visible records that are in chunks.
-std::uint64_t visible_chunks_end(const open_copy& copy) noexcept {
-  return std::min(streams::visible_end(copy.stored.state), copy.chunks_end);
-}
-
-}  // namespace
-
 stream_tables::stream_tables(database& file, const stream_limits& limits)
-    : limits_(limits),
+    : file_(file),
+      limits_(limits),
       catalog_(file),
       inbox_(file, catalog_),
       chunks_(file, encoder_, decoder_, limits),
@@ -259,8 +225,23 @@ void stream_tables::change_records(open_copy& copy, const streams::stream_change
   if (visible < std::min(copy.deletions_end, streams::visible_end(copy.stored.state))) {
     has_deletions_ = true;
   }
+  note_large_deletions(copy, change);
+  if (visible < std::min(copy.large_deletion, streams::visible_end(copy.stored.state))) {
+    behind_.insert(copy.stream);
+  }
   if (!std::exchange(copy.is_changed, true)) {
     changed_.push_back(copy.stream);
+  }
+}
+
+// Small deletions wait for the next move. Without time for a lookup, a deletion counts as large.
+void stream_tables::note_large_deletions(open_copy& copy, const streams::stream_change& change) {
+  for (const streams::record_ptr& record : change.records) {
+    if (streams::may_be_large_deletion(*record) && !copy.is_damaged &&
+        (step_of_commit().has_passed() || entities_.deleted_to(copy.stream, record->entity) <=
+                                              record->number - streams::large_deletion_events)) {
+      copy.large_deletion = record->index;
+    }
   }
 }
 
@@ -297,53 +278,58 @@ void stream_tables::mark_written(open_copy& copy, std::int64_t row) {
   }
 }
 
-stream_chunks& stream_tables::chunks_of(open_copy& copy) {
-  if (copy.chunks_end < copy.stored.state.end) {
-    move(copy, indexing::now);
+stream_chunks& stream_tables::chunks_of(open_copy& copy, step_deadline deadline) {
+  if (copy.chunks_end < copy.stored.state.end || index_lacks(copy)) {
+    move(copy, indexing::now, deadline);
   }
-  (void)entities_of(copy);  // compacts
+  if (!copy.is_verified && !deadline.is_set()) {
+    (void)verify(copy, deadline);
+  }
   return chunks_;
 }
 
-stream_entities& stream_tables::entities_of(open_copy& copy) {
-  if (!copy.is_verified) {
-    verify(copy);
-  }
-  if (copy.stored.indexed < streams::visible_end(copy.stored.state)) {
-    move(copy, indexing::now);
-  }
-  return entities_;
+stream_entities* stream_tables::try_entities_of(open_copy& copy,
+                                                std::optional<std::string_view> entity,
+                                                step_deadline deadline) {
+  const bool is_ready = (copy.is_verified || verify(copy, deadline)) &&
+                        (!index_lacks(copy, entity) || catch_up(copy, deadline));
+  return is_ready ? &entities_ : nullptr;
 }
 
-stream_entities& stream_tables::entities_of(open_copy& copy, std::string_view entity) {
-  const auto is_of_entity = [entity](const streams::record_ptr& record) {
-    return record->entity == entity;
-  };
-  const std::size_t visible = records_up_to(copy.inbox, streams::visible_end(copy.stored.state));
-  const bool is_missing =
-      std::ranges::any_of(std::span(copy.inbox).first(visible), is_of_entity) ||
-      (copy.stored.indexed < visible_chunks_end(copy) && copy.lag.may_have(entity));
-  if (!copy.is_verified) {
-    verify(copy);
-  }
-  return is_missing ? entities_of(copy) : entities_;
+bool stream_tables::catch_up(open_copy& copy, step_deadline deadline) {
+  move(copy, indexing::now, deadline);
+  copy.is_awaited = index_lacks(copy);
+  return !copy.is_awaited;
 }
 
-std::uint64_t stream_tables::index_sum_of(open_copy& copy) {
+void stream_tables::continue_indexing() {
+  const step_deadline deadline = new_step();
+  for (bool has_time = true; has_time && is_behind(); has_time = !deadline.has_passed()) {
+    const auto next = behind_.upper_bound(last_continued_);
+    last_continued_ = behind_.extract(next == behind_.end() ? behind_.begin() : next).value();
+    if (open_copy* const copy = find_stream(last_continued_)) {
+      move(*copy, indexing::now, deadline);
+    }
+  }
+}
+
+std::optional<std::uint64_t> stream_tables::index_sum_of(open_copy& copy) {
   if (!copy.index_sum) {
     copy.index_sum = sums_.find(copy.stream, copy.stored.indexed);
   }
-  if (!copy.index_sum) {
-    copy.index_sum = entities_.sum_of(copy.stream);
-  }
-  return *copy.index_sum;
+  return copy.index_sum;
 }
 
-void stream_tables::verify(open_copy& copy) {
-  if (index_sum_of(copy) != entities_.sum_of(copy.stream)) {
-    throw stream_damage(stream_table::entities, copy.stream, "a missing or outdated row");
+bool stream_tables::verify(open_copy& copy, step_deadline deadline) {
+  const std::optional<std::uint64_t> sum = entities_.sum_of(copy.stream, deadline);
+  if (sum) {
+    if (index_sum_of(copy) != sum && copy.index_sum) {
+      throw stream_damage(stream_table::entities, copy.stream, "a missing or outdated row");
+    }
+    copy.index_sum = sum;
+    copy.is_verified = true;
   }
-  copy.is_verified = true;
+  return sum.has_value();
 }
 
 bool stream_tables::verify_next(std::int64_t& stream) {
@@ -355,7 +341,7 @@ bool stream_tables::verify_next(std::int64_t& stream) {
   }
   if (next != nullptr) {
     stream = next->stream;
-    verify(*next);
+    stream -= verify(*next, new_step()) ? 0 : 1;
   }
   return next != nullptr;
 }
@@ -368,32 +354,44 @@ bool stream_tables::has_entity(open_copy& copy, std::string_view entity) {
          entities_of(copy, entity).load(copy.stream, entity, UINT64_MAX, 0).last != 0;
 }
 
-std::vector<std::int64_t> stream_tables::streams_of_copies() const {
+std::vector<std::int64_t> stream_tables::begin_purge() {
+  for (auto& [stream, copy] : copies_) {
+    copy.purge_end.reset();  // of a purge that has failed
+  }
   return transformed(copies_, [](const auto& each) { return each.first; });
 }
 
-void stream_tables::purge(std::int64_t stream) {
-  const auto found = copies_.find(stream);
-  if (found == copies_.end()) {
-    return;
+bool stream_tables::purge(std::int64_t stream, step_deadline deadline) {
+  open_copy* const copy = find_stream(stream);
+  if (copy == nullptr) {
+    return true;
   }
-  open_copy& copy = found->second;
-  if (copy.stored.indexed < std::min(copy.deletions_end, streams::visible_end(copy.stored.state))) {
-    move(copy, indexing::now);
-  } else if (copy.oldest_row != 0) {
-    move(copy, indexing::when_due);
+  const std::uint64_t end = std::min(copy->purge_end.value_or(copy->deletions_end),
+                                     streams::visible_end(copy->stored.state));
+  if (copy->stored.indexed < end) {
+    move(*copy, indexing::now, deadline);
+  } else if (copy->oldest_row != 0) {
+    move(*copy, indexing::when_due);
   }
+  const bool is_done = copy->stored.indexed >= end || copy->is_damaged;
+  copy->purge_end = is_done ? std::nullopt : std::optional(end);
+  return is_done;
 }
 
-void stream_tables::move(open_copy& copy, indexing mode) {
+void stream_tables::move(open_copy& copy, indexing mode, step_deadline deadline) {
   has_changes_ = true;
   chunks_.append(copy.stream, copy.chunks_end, copy.stored.state.end, copy.inbox, !copy.is_damaged);
   copy.lag.add(copy.inbox);
   // Under an even load, all streams become due together. They take turns.
   const bool is_due = mode == indexing::now || copy.lag.is_urgent(limits_) ||
                       (copy.lag.is_due(limits_) && late_weight_ < limits_.stream_weight);
-  if (is_due && !copy.is_damaged) {
-    index_visible(copy);
+  // Each record is indexed once, and removed at most once. So this work gains on any writer.
+  const std::size_t work_min =
+      copy.is_awaited || copy.lag.is_excessive(limits_) ? 2 * copy.inbox.size() : 0;
+  if (is_due && mode == indexing::when_due && work_min == 0 && step_of_commit().has_passed()) {
+    behind_.insert(copy.stream);
+  } else if ((is_due || work_min != 0) && !copy.is_damaged) {
+    index_visible(copy, mode == indexing::now ? deadline : step_of_commit(), work_min);
   }
   copy.stored.next_inbox_row = inbox_.next_row();
   catalog_.replace(copy.stream, copy.stored);
@@ -405,43 +403,48 @@ void stream_tables::move(open_copy& copy, indexing mode) {
 }
 
 // A part of `move`: the records of the inbox are already in chunks, behind `chunks_end`.
-void stream_tables::index_visible(open_copy& copy) {
-  std::vector<record_head> batch;
-  std::deque<record_chunk> chunks;  // the batch refers to their bytes
-  std::size_t batch_weight = 0;
-  std::uint64_t sum = index_sum_of(copy);
+void stream_tables::index_visible(open_copy& copy, step_deadline deadline, std::size_t work_min) {
+  if (!index_sum_of(copy)) {
+    copy.index_sum = entities_.sum_of(copy.stream, deadline);
+  }
+  entities_.begin_batch(copy.stream, deadline, work_min);
+  if (add_visible_records(copy)) {
+    note_complete_index(copy);
+    behind_.erase(copy.stream);
+  } else {
+    behind_.insert(copy.stream);
+  }
+  if (const std::uint64_t change = entities_.finish_batch(); copy.index_sum) {
+    sums_.put(copy.stream, copy.stored.indexed, *copy.index_sum += change);
+  }
+}
+
+bool stream_tables::add_visible_records(open_copy& copy) {
+  const auto add = [&](const record_head& record, std::size_t weight) {
+    const bool is_added = entities_.add(record);
+    if (is_added) {
+      copy.stored.indexed = record.index;
+      copy.lag.subtract(weight);
+    }
+    return is_added;
+  };
   const std::uint64_t end = visible_chunks_end(copy);
   for (std::uint64_t previous = copy.stored.indexed; previous < end;) {
-    const record_chunk& chunk = chunks.emplace_back(chunks_.chunk_at(copy.stream, previous + 1));
+    const record_chunk chunk = chunks_.chunk_at(copy.stream, previous + 1);
     for (const record_chunk::entry& each : chunk.entries) {
       if (each.index > previous && each.index <= end) {
-        batch.push_back(record_head::decode(each.bytes));
         const std::size_t weight = std::max(each.bytes.size(), stream_limits::weight_min);
-        batch_weight += weight;
         late_weight_ += weight;
-        copy.lag.subtract(weight);
+        if (!add(record_head::decode(each.bytes), weight)) {
+          return false;
+        }
       }
     }
     previous = chunk.last;
-    // One confirmation may cover any number of records.
-    if (batch_weight >= limits_.inbox_weight) {
-      sum += entities_.add(copy.stream, batch);
-      batch.clear();
-      chunks.clear();
-      batch_weight = 0;
-    }
   }
-  copy.stored.indexed = streams::visible_end(copy.stored.state);
-  const std::size_t visible = records_up_to(copy.inbox, copy.stored.indexed);
-  for (const streams::record_ptr& record : std::span(copy.inbox).first(visible)) {
-    batch.push_back(record_head::of(*record));
-  }
-  copy.index_sum = sum += entities_.add(copy.stream, batch);
-  sums_.put(copy.stream, copy.stored.indexed, sum);
-  if (end == copy.chunks_end) {
-    copy.lag = {};
-    copy.lag.add(std::span(copy.inbox).subspan(visible));
-  }
+  return std::ranges::all_of(visible_inbox(copy), [&](const streams::record_ptr& record) {
+    return add(record_head::of(*record), inbox_weight(*record));
+  });
 }
 
 void stream_tables::finish_transaction() {
@@ -450,6 +453,7 @@ void stream_tables::finish_transaction() {
     write_inbox_row();
     catalog_.write_head();
     late_weight_ = 0;
+    commit_step_ = {};
   }
 }
 
@@ -530,6 +534,7 @@ void stream_tables::delete_erased_rows() {
   has_deletions_ = true;
   // The limit lets many small streams share a commit.
   constexpr unsigned streams_max = 64;
+  const step_deadline deadline = new_step();
   for (unsigned count = 0; count < streams_max && !erased_.empty(); ++count) {
     const std::int64_t stream = erased_.back();
     const std::size_t bytes = limits_.step_bytes / streams_max + 1;
@@ -537,6 +542,9 @@ void stream_tables::delete_erased_rows() {
       catalog_.remove(stream);
       sums_.remove(stream);
       erased_.pop_back();
+    }
+    if (deadline.has_passed()) {
+      return;
     }
   }
 }

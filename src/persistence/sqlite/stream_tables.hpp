@@ -9,14 +9,15 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
-#include "persistence/sqlite/index_lag.hpp"
 #include "persistence/sqlite/index_sums.hpp"
+#include "persistence/sqlite/open_copy.hpp"
 #include "persistence/sqlite/stream_catalog.hpp"
 #include "persistence/sqlite/stream_chunks.hpp"
 #include "persistence/sqlite/stream_entities.hpp"
@@ -31,25 +32,7 @@ namespace casty::sqlite {
 /// @thread  One at a time.
 class stream_tables {
  public:
-  struct open_copy {
-    std::int64_t stream = 0;
-    copy_row stored = {};  // but its `state` includes the inbox
-    std::uint64_t chunks_end = 0;
-    index_lag lag = {};                           // covers the chunks behind `stored.indexed`
-    std::uint64_t deletions_end = 0;              // no later record is a deletion or a snapshot
-    std::optional<std::uint64_t> index_sum = {};  // see `index_sums`; empty until it is needed
-    bool is_verified = false;                     // the rows of its entities had this sum
-    bool is_damaged = false;                      // its rows are not read, and it is not indexed
-
-    streams::record_list inbox = {};  // the records behind `chunks_end`
-    std::size_t inbox_weight = 0;
-    std::int64_t oldest_row = 0;  // in the table of the inbox; 0: none
-
-    // The rest belongs to the current transaction, and is not yet in any table.
-    std::size_t written_records = 0;  // of `inbox`
-    std::uint64_t written_end = 0;
-    bool is_changed = false;
-  };
+  using open_copy = sqlite::open_copy;
   struct side_history {
     std::int64_t stream = 0;
     copy_row stored = {};
@@ -84,14 +67,29 @@ class stream_tables {
 
   // Each of these moves the copy out of the inbox if the tables lack something that it promises.
 
-  /// Has all records of the copy.
-  [[nodiscard]] stream_chunks& chunks_of(open_copy& copy);
-  /// Has all visible records of the copy.
-  [[nodiscard]] stream_entities& entities_of(open_copy& copy);
-  /// Has all visible records of this entity.
-  [[nodiscard]] stream_entities& entities_of(open_copy& copy, std::string_view entity);
+  /// Has all records of the copy. With a deadline, some of them may still await their compaction.
+  [[nodiscard]] stream_chunks& chunks_of(open_copy& copy, step_deadline deadline = {});
+  /// Has all visible records of this entity, or else of the whole copy.
+  [[nodiscard]] stream_entities& entities_of(open_copy& copy,
+                                             std::optional<std::string_view> entity = {}) {
+    return *try_entities_of(copy, entity, {});
+  }
+  /// Null if the index is not verified and complete by the deadline. The next call continues.
+  [[nodiscard]] stream_entities* try_entities_of(open_copy& copy,
+                                                 std::optional<std::string_view> entity,
+                                                 step_deadline deadline);
+  /// False if the index is still behind because of a large deletion.
+  [[nodiscard]] bool apply_large_deletions(open_copy& copy, step_deadline deadline) {
+    return copy.large_deletion == 0 || !behind_.contains(copy.stream) || catch_up(copy, deadline);
+  }
 
-  /// Verifies the index of the next copy behind `stream`, and sets `stream` to it.
+  /// True if an index should catch up between commits.
+  [[nodiscard]] bool is_behind() const noexcept { return !behind_.empty(); }
+  /// Makes one step of that work. The streams take turns.
+  void continue_indexing();
+
+  /// Makes one step to verify the index of the next copy behind `stream`. After the last step of
+  /// that copy, `stream` is its number.
   ///
   /// @returns  False if there is none.
   /// @throws   `stream_damage`.
@@ -105,10 +103,13 @@ class stream_tables {
 
   /// True if records may have been deleted since the last call.
   [[nodiscard]] bool take_deletions() noexcept { return std::exchange(has_deletions_, false); }
-  [[nodiscard]] std::vector<std::int64_t> streams_of_copies() const;
+  /// Returns the streams for `purge`.
+  [[nodiscard]] std::vector<std::int64_t> begin_purge();
   /// Applies the visible deletions of a stream, and moves it out of the inbox. Its rows in the
   /// inbox stay until their other streams have moved, too.
-  void purge(std::int64_t stream);
+  ///
+  /// @returns  False if the deadline has passed first. The next call continues.
+  bool purge(std::int64_t stream, step_deadline deadline = {});
 
   [[nodiscard]] bool has_erased_streams() const noexcept { return !erased_.empty(); }
   /// Deletes some of their rows. An erasure leaves them, because there may be gigabytes.
@@ -143,16 +144,27 @@ class stream_tables {
   void truncate(open_copy& copy, const streams::stream_change& change);
   void mark_written(open_copy& copy, std::int64_t row);
 
-  void move(open_copy& copy, indexing mode);
-  void index_visible(open_copy& copy);
-  [[nodiscard]] std::uint64_t index_sum_of(open_copy& copy);
-  void verify(open_copy& copy);
+  [[nodiscard]] step_deadline new_step() const noexcept {
+    return {limits_.step_time, file_, limits_.step_reads_min};
+  }
+  // All indexing for the writes of a transaction shares one step.
+  [[nodiscard]] step_deadline step_of_commit() noexcept {
+    return commit_step_ = commit_step_.is_set() ? commit_step_ : new_step();
+  }
+  void note_large_deletions(open_copy& copy, const streams::stream_change& change);
+  void move(open_copy& copy, indexing mode, step_deadline deadline = {});
+  [[nodiscard]] bool catch_up(open_copy& copy, step_deadline deadline);
+  void index_visible(open_copy& copy, step_deadline deadline, std::size_t work_min);
+  [[nodiscard]] bool add_visible_records(open_copy& copy);
+  [[nodiscard]] std::optional<std::uint64_t> index_sum_of(open_copy& copy);
+  [[nodiscard]] bool verify(open_copy& copy, step_deadline deadline);
   [[nodiscard]] std::size_t move_large_changes();
   void move_oldest(std::size_t new_weight);
   // The copy that has the oldest entry in the inbox, or null. Deletes the rows before that entry.
   [[nodiscard]] open_copy* trim_inbox();
   void write_inbox_row();
 
+  const database& file_;
   stream_limits limits_;
   streams::record_encoder encoder_;  // both have the types of the catalog
   streams::record_decoder decoder_;
@@ -168,6 +180,9 @@ class stream_tables {
   std::vector<std::int64_t> changed_;  // streams; also those that have moved since
   wire::byte_buffer inbox_row_;        // keeps its capacity for the next commit
   std::size_t late_weight_ = 0;  // of the records that this transaction has indexed from chunks
+  step_deadline commit_step_;
+  std::set<std::int64_t> behind_;  // streams; also those that are erased or damaged by now
+  std::int64_t last_continued_ = 0;
   bool has_changes_ = false;
   bool has_deletions_ = false;
 };

@@ -15,9 +15,9 @@ std::uint64_t events_up_to(std::uint64_t previous, std::uint64_t base) noexcept 
 
 }  // namespace
 
-bool record_page_builder::add(record_ptr record) {
+bool record_page_builder::add(record_ptr record, bool is_late) {
   bytes_ += bytes_of(*record);
-  if (bytes_ > bytes_max_ && !page_.records.empty()) {
+  if ((is_late || bytes_ > bytes_max_) && !page_.records.empty()) {
     page_.end = page_.records.back()->index;
     page_.is_last = false;
     return false;

@@ -18,7 +18,8 @@ class record_page_builder {
   record_page_builder(std::uint64_t copy_end, std::size_t bytes_max) noexcept
       : page_{.end = copy_end, .is_last = true}, bytes_max_(bytes_max) {}
 
-  [[nodiscard]] bool add(record_ptr record);
+  /// @param is_late  Only an empty page still takes the record.
+  [[nodiscard]] bool add(record_ptr record, bool is_late = false);
   [[nodiscard]] stream_page finish() noexcept { return std::move(page_); }
 
  private:

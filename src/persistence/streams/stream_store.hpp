@@ -84,6 +84,18 @@ struct stream_page {
   bool is_last = false;  // `end` is the end of the copy
 };
 
+/// The status of a query that needs another step: see `stream_store::use_steps`.
+[[nodiscard]] inline journal_status unfinished_query() { return {errc::timeout, "unfinished"}; }
+[[nodiscard]] inline bool is_unfinished(const journal_status& status) {
+  return status.failure == errc::timeout && status.detail == unfinished_query().detail;
+}
+
+/// A file begins to apply a deletion of so many events as soon as the deletion is visible.
+inline constexpr std::uint64_t large_deletion_events = 256;
+[[nodiscard]] inline bool may_be_large_deletion(const stream_record& record) noexcept {
+  return record.kind == record_kind::deletion && record.number >= large_deletion_events;
+}
+
 /// A record is *visible* if the copy has it, and its index is not above `confirmed`. Entities,
 /// projections and compaction see only visible records:
 ///
@@ -148,6 +160,20 @@ class stream_store {
   [[nodiscard]] virtual duration usual_read_time() const noexcept { return {}; }
   /// Returns damage and repetitions once. Does not wait for the disk.
   [[nodiscard]] virtual store_findings take_findings() { return {}; }
+
+  /// Limits each later query to a few milliseconds. Returns false if the store has no such mode.
+  ///
+  /// - `read` may return a shorter page, and records that compaction has yet to remove.
+  /// - The other queries may reply with `unfinished_query`, which is not a failure of the store.
+  ///   The caller repeats the query, and each repetition makes progress.
+  /// - If such a reply of `entities` or `events` has entries, the last one is only a cursor, behind
+  ///   which the caller continues. The entries before it are results.
+  [[nodiscard]] virtual bool use_steps() noexcept { return false; }
+  /// A query that succeeds when the visible large deletions of a shard have removed their records.
+  /// Call it only if `use_steps` has returned true.
+  virtual void await_deletions(std::uint32_t /*shard*/, reply_to<journal_status> done) {
+    done.tell({});
+  }
 };
 
 enum class store_medium : std::uint8_t {

@@ -100,4 +100,17 @@ TEST_CASE_FIXTURE(file_to_check, "persistence/sqlite/file_check: a damaged page 
   CHECK(plain.read(0, 1).status.failure == errc::corrupt);
 }
 
+TEST_CASE_FIXTURE(stream_files, "persistence/sqlite/file_check: a late step reads only one row") {
+  REQUIRE(!described(tiny_limits).write(events_in_turn(0, 0, 100)).failed());
+  casty::sqlite::database file(path, nullptr);
+  casty::sqlite::file_check check(file);
+
+  unsigned steps = 0;
+  while (check.advance(casty::sqlite::step_deadline(std::chrono::milliseconds(0)))) {
+    REQUIRE(++steps < 1000);
+  }
+
+  CHECK(steps > 100);
+}
+
 }  // namespace

@@ -1,5 +1,6 @@
 #include "persistence/sqlite/file_journal.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -126,6 +127,57 @@ TEST_CASE_FIXTURE(stream_files, "persistence/sqlite/file_journal: failures keep 
   CHECK(client.load(0, "alice").events.size() == 30);
   system.drain();
   CHECK(replies == expected);
+}
+
+TEST_CASE("persistence/sqlite/file_journal: the store conforms while it indexes in steps") {
+  for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+    stream_files file;
+    casty::sqlite::stream_limits limits = with_least_steps();
+    limits.check_delay = limits.check_interval = {};
+    limits.stream_weight = 1'000 * (seed % 3);
+    check_conformance(seed, 150, 30, [&] { return file.open(limits); });
+  }
+}
+
+TEST_CASE_FIXTURE(stream_files, "persistence/sqlite/file_journal: only a step ends a load early") {
+  casty::testkit::blocking_journal plain(journal(with_least_steps()));
+  const stream_client client(system, plain.inner());
+  REQUIRE(client.describe().id == 7);
+  REQUIRE(!client.write(events_after(0, 0, 5)).failed());
+  REQUIRE(!plain.persist("bob", 0, std::vector(5, casty::stored_value::of(1))).failed());
+  auto& file = dynamic_cast<casty::detail::stepping_journal&>(*plain.inner());
+  const auto check_step = [&](const auto& call) {
+    const casty::event_page page = client.begin<casty::event_page>(call).get();
+    CHECK(page.first == 3);
+    CHECK(page.events.size() == 1);
+    CHECK(page.last == 5);
+  };
+
+  check_step([&](auto done) { file.load_step("bob", 2, 10, done); });
+  check_step([&](auto done) { client.store().load_step(0, "alice", 2, 10, done); });
+
+  CHECK(plain.load("bob", 2).events.size() == 3);
+  CHECK(client.load(0, "alice", 2).events.size() == 3);
+  CHECK(client.store().usual_read_time() > casty::duration());
+}
+
+TEST_CASE_FIXTURE(stream_files,
+                  "persistence/sqlite/file_journal: only loads wait for the check of an index") {
+  REQUIRE(!described().write(events_in_turn(0, 0, 40, 40)).failed());
+  REQUIRE(described().entities(0).entities.size() == 40);
+  const stream_client client = described(with_least_steps({.check_delay = std::chrono::hours(1)}));
+  REQUIRE(client.store().use_steps());
+
+  std::uint64_t steps = 0;
+  for (; streams::is_unfinished(client.load(0, "7").status); ++steps) {
+    REQUIRE(!client.write(events_after(1, steps)).failed());
+    const streams::stream_page page = client.read(0, steps);
+    CHECK(page.end == steps + 1);
+    CHECK(page.is_last == (page.end == 40));
+  }
+
+  CHECK(steps == 40);
+  CHECK(client.load(0, "8").events.size() == 1);
 }
 
 }  // namespace

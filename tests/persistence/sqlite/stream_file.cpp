@@ -375,4 +375,22 @@ TEST_CASE_FIXTURE(stream_files,
   }
 }
 
+TEST_CASE_FIXTURE(stream_files,
+                  "persistence/sqlite/stream_file: after a rollback, a query takes one step") {
+  namespace sqlite = casty::sqlite;
+  REQUIRE(!described().write(events_after(0, 0, 5)).failed());
+  sqlite::database file(path, nullptr);
+  sqlite::stream_file opened(file, with_least_steps());
+  opened.open();
+  const sqlite::copy_request<casty::detail::load_request> load{
+      "accounts", 0, {"alice", 0, 9}, true};
+  file.execute("BEGIN");
+  REQUIRE(streams::is_unfinished(opened.run(load).status));
+
+  file.execute("ROLLBACK; BEGIN");  // as on a full disk
+  opened.roll_back();
+
+  CHECK(opened.run(load).events.size() == 5);
+}
+
 }  // namespace

@@ -2,6 +2,7 @@
 #include "persistence/sqlite/stream_tables.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -296,6 +297,109 @@ TEST_CASE_FIXTURE(
   }
 
   CHECK(copy(0).chunks_end == 401);
+}
+
+TEST_CASE_FIXTURE(open_tables,
+                  "persistence/sqlite/stream_tables: a large deletion is due when it is visible") {
+  write(events_after(0, 0, 1000));
+  streams::stream_change large = confirmed_append(0, 1000, {deletion(1001, "alice", 500)});
+  large.confirmed.index = 1000;
+  write(large);
+  commit();
+  CHECK(!tables->is_behind());
+
+  write({.previous = 1001, .end = 1001, .confirmed = {1, 1001}});
+  tables->continue_indexing();
+  write(confirmed_append(0, 1001, {deletion(1002, "alice", 600)}));
+  commit();
+
+  CHECK(copy(0).stored.indexed == 1001);
+  CHECK(!tables->is_behind());  // the small one waits
+}
+
+// 1,000 indexed events of 10 entities.
+struct stepping_tables : open_tables {
+  stepping_tables() : open_tables(with_least_steps({})) {
+    write(events_in_turn(0, 0, 1000, 10));
+    (void)tables->entities_of(copy(0));
+    commit();
+  }
+  [[nodiscard]] bool step() {
+    return tables->try_entities_of(copy(0), {}, passed) != nullptr;
+  }
+
+  casty::sqlite::step_deadline passed{std::chrono::milliseconds(0)};
+};
+
+TEST_CASE_FIXTURE(stepping_tables,
+                  "persistence/sqlite/stream_tables: an interrupted deletion is completed") {
+  write(confirmed_append(0, 1000, {deletion(1001, "7", 90)}));
+  for (unsigned steps = 0; steps < 40; ++steps) {
+    REQUIRE(!step());
+    commit();
+  }
+
+  SUBCASE("between commits") {
+    unsigned steps = 0;
+    for (; tables->is_behind(); ++steps) {
+      tables->continue_indexing();
+    }
+    CHECK(steps == 50);
+  }
+  SUBCASE("by a purge") {
+    while (!tables->purge(copy(0).stream, passed)) {
+      commit();
+    }
+    CHECK(copy(0).stored.indexed == 1001);
+  }
+  SUBCASE("after a restart") {
+    tables = std::make_unique<stream_tables>(file, casty::sqlite::stream_limits());
+  }
+
+  CHECK(load("7").first == 91);
+  CHECK(tables->entities_of(copy(0)).events(copy(0).stream, 0, 1001, 1000).events.size() == 910);
+}
+
+TEST_CASE_FIXTURE(stepping_tables,
+                  "persistence/sqlite/stream_tables: a deletion does not delay other entities") {
+  write(confirmed_append(0, 1000, {deletion(1001, "7", 90)}));
+  REQUIRE(!step());
+
+  CHECK(tables->try_entities_of(copy(0), "3", passed) != nullptr);
+  CHECK(tables->try_entities_of(copy(0), "7", passed) == nullptr);
+}
+
+TEST_CASE_FIXTURE(stepping_tables,
+                  "persistence/sqlite/stream_tables: a query ends although writes continue") {
+  write(events_in_turn(0, 1000, 500, 10));
+  commit();
+
+  for (std::uint64_t end = 1500; !step(); end += 50) {
+    REQUIRE(end < 2500);
+    write(events_in_turn(0, end, 50, 10));
+    commit();
+  }
+}
+
+TEST_CASE_FIXTURE(stepping_tables,
+                  "persistence/sqlite/stream_tables: a check in steps finds only a stale row") {
+  file.execute("CREATE TABLE former AS SELECT * FROM stream_entities");
+  write(events_in_turn(0, 1000, 10, 10));
+  (void)tables->entities_of(copy(0));
+  // Between the steps, rows change and appear on both sides of the cursor.
+  const auto count_steps = [this] {
+    unsigned steps = 0;
+    for (std::int64_t stream = 0; tables->verify_next(stream); ++steps) {
+      const std::uint64_t end = copy(0).stored.state.end;
+      write(confirmed_append(0, end, {one_event(end + 1, std::to_string(end * 7 % 13), end)}));
+      (void)tables->entities_of(copy(0));
+    }
+    return steps;
+  };
+
+  CHECK(count_steps() > 10);
+  file.execute("REPLACE INTO stream_entities SELECT * FROM former WHERE name = x'35'");
+  CHECK_THROWS_WITH_AS(count_steps(), doctest::Contains("outdated row"), casty::error);
 }
 
 }  // namespace
