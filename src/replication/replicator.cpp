@@ -61,6 +61,9 @@ replicator::replicator(const replicator_context& ctx, replicator_settings settin
   for (std::uint32_t shard = 0; shard < settings_.ready->size(); ++shard) {
     streams_.emplace_back(context_, shard);
   }
+  if (store_.has_store() && store_->use_steps()) {
+    context_.pace_deletion = std::bind_front(&replicator::pace_deletion, this);
+  }
   ctx_.timers().every("tick", call_of([](replicator& self) { self.tick(); }), tick_interval);
 }
 

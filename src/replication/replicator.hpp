@@ -121,6 +121,13 @@ class replicator final : stream_host {
   /// Returns a function that passes a reply on to `done`, unless `refuse_reads` has replied.
   template <class Reply>
   [[nodiscard]] auto unless_refused(shard_epoch stream, const reply_to<Reply>& done);
+  /// Returns a read for `reads_`, which passes the whole reply of a query to `then`.
+  ///
+  /// @param query  See stepped_query.hpp.
+  template <class Reply, class Query, class Then>
+  [[nodiscard]] std::function<void()> in_steps(std::uint32_t shard, Query query, Then then,
+                                               bool is_continued = false);
+  void pace_deletion(std::uint32_t shard, const reply_to<journal_status>& done);
   void read_for_primaries();
   void serve_events(member_id member, const note& request);
 

@@ -6,6 +6,8 @@
 #include <utility>
 #include <variant>
 
+#include "replication/stepped_query.hpp"
+
 namespace casty::replication {
 
 namespace {
@@ -36,6 +38,38 @@ auto replicator::unless_refused(shard_epoch stream, const reply_to<Reply>& done)
   };
 }
 
+template <class Reply, class Query, class Then>
+std::function<void()> replicator::in_steps(std::uint32_t shard, Query query, Then then,
+                                           bool is_continued) {
+  const auto open = std::make_shared<std::pair<Query, Then>>(std::move(query), std::move(then));
+  return [=, this] {
+    open->first.begin(*store_, store_.expect<Reply>([=, this](Reply& reply) {
+      if (!open->first.finish(reply)) {
+        reads_.add_unfinished(
+            shard, in_steps<Reply>(shard, std::move(open->first), std::move(open->second), true));
+        return;
+      }
+      if (is_continued) {
+        reads_.release(shard);
+      }
+      open->second(reply);
+    }));
+  };
+}
+
+// An erasure could confirm its batches much faster than a file removes their records, and the loads
+// of the shard would wait for that backlog. The deletion is durable, so it succeeds in any case.
+void replicator::pace_deletion(std::uint32_t shard, const reply_to<journal_status>& done) {
+  const std::pair key(shard, ++last_token_);
+  refusals_[key] = [done] { done.tell({}); };
+  repeated_query query([shard](auto& store, auto step) { store.await_deletions(shard, step); });
+  reads_.add(in_steps<journal_status>(shard, query, [this, key](journal_status& /*status*/) {
+    if (const auto reply = refusals_.extract(key)) {
+      reply.mapped()();
+    }
+  }));
+}
+
 // A primary that has ended may not have written its last confirmation, so a page may be outdated.
 void replicator::refuse_reads(std::uint32_t shard) {
   for (auto each = refusals_.lower_bound({shard, 0});
@@ -60,10 +94,10 @@ void replicator::load(shard_epoch stream, const std::string& entity, events_requ
     reply(page);
   };
   current->writes().loading();
-  read_later(stream.shard, [=, this] {
-    store_->load_step(stream.shard, entity, range.previous, range.count_max,
-                      store_.expect<event_page>(then));
+  repeated_query query([=](auto& store, auto step) {
+    store.load_step(stream.shard, entity, range.previous, range.count_max, std::move(step));
   });
+  read_later(stream.shard, in_steps<event_page>(stream.shard, std::move(query), then));
 }
 
 void replicator::load_snapshot(shard_epoch stream, const std::string& entity,
@@ -73,9 +107,10 @@ void replicator::load_snapshot(shard_epoch stream, const std::string& entity,
     done.tell(detail::refusal<snapshot_result>(not_primary(stream)));
     return;
   }
-  read_later(stream.shard, [=, this, then = unless_refused(stream, done)] {
-    store_->load_snapshot(stream.shard, entity, store_.expect<snapshot_result>(then));
-  });
+  repeated_query query(
+      [=](auto& store, auto step) { store.load_snapshot(stream.shard, entity, std::move(step)); });
+  read_later(stream.shard, in_steps<snapshot_result>(stream.shard, std::move(query),
+                                                     unless_refused(stream, done)));
 }
 
 void replicator::list_entities(shard_epoch stream, const std::string& previous,
@@ -84,9 +119,9 @@ void replicator::list_entities(shard_epoch stream, const std::string& previous,
     done.tell(detail::refusal<entity_page>(not_primary(stream)));
     return;
   }
-  read_later(stream.shard, [=, this, then = unless_refused(stream, done)] {
-    store_->entities(stream.shard, previous, count_max, store_.expect<entity_page>(then));
-  });
+  read_later(stream.shard,
+             in_steps<entity_page>(stream.shard, names_query(stream.shard, previous, count_max),
+                                   unless_refused(stream, done)));
 }
 
 // Confirmed records never change, so a former primary may reply, too.
@@ -95,12 +130,10 @@ void replicator::serve_events(member_id member, const note& request) {
                       number = request.round](event_stream_page& page) {
     context_.out.send({member, {shard, 0, number, events_reply{std::move(page)}}});
   };
-  const auto read = [this, reply, shard = request.shard,
-                     range = std::get<events_request>(request.body)] {
-    const std::uint64_t count = std::clamp<std::uint64_t>(range.count_max, 1, events_of_a_page_max);
-    store_->events(shard, range.previous, count, store_.expect<event_stream_page>(reply));
-  };
-  if (!read_later(request.shard, read)) {
+  const auto range = std::get<events_request>(request.body);
+  const events_query query(request.shard, range.previous,
+                           std::clamp<std::uint64_t>(range.count_max, 1, events_of_a_page_max));
+  if (!read_later(request.shard, in_steps<event_stream_page>(request.shard, query, reply))) {
     auto refused = detail::refusal<event_stream_page>({errc::unavailable});
     reply(refused);
   }

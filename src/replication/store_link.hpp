@@ -31,6 +31,7 @@ class store_link {
 
   [[nodiscard]] bool has_store() const noexcept { return store_ != nullptr; }
   [[nodiscard]] streams::stream_store* operator->() const noexcept { return store_.get(); }
+  [[nodiscard]] streams::stream_store& operator*() const noexcept { return *store_; }
 
   /// The operations that have begun, and those that have their replies.
   [[nodiscard]] std::uint64_t begun() const noexcept { return ended_ + open_.size(); }
@@ -63,7 +64,7 @@ class store_link {
     if (outdated_ != 0) {
       --outdated_;
       reply = detail::refusal<Reply>(failure_);
-    } else if (status.failed() && !is_refusal) {
+    } else if (status.failed() && !is_refusal && !streams::is_unfinished(status)) {
       fail(status);
       status = failure_;
     }

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -152,6 +153,8 @@ struct stream_context {
   std::map<member_id, std::size_t> pages_in_flight = {};  // to copies that catch up
   std::set<std::uint32_t> waiting_for_pages = {};         // shards
   bool has_free_pages = false;                            // since these shards were scheduled
+  /// Takes over the reply to a confirmed deletion that may be large. Empty: it is sent at once.
+  std::function<void(std::uint32_t shard, const reply_to<journal_status>&)> pace_deletion = {};
   bool has_logged_silence = false;
   bool has_logged_lone_start = false;
 

@@ -81,6 +81,8 @@ bool write_queue::try_append(write_request& request, std::uint64_t deadline) {
       *last += indexes;
     }
   }
+  const bool is_paced = indexes != 0 && streams::may_be_large_deletion(*request.record) &&
+                        !request.may_skip && context_->pace_deletion;
   if (indexes != 0) {
     request.record->index = tail_->end() + indexes;
     tail_->push(std::move(request.record));
@@ -90,7 +92,7 @@ bool write_queue::try_append(write_request& request, std::uint64_t deadline) {
   } else {
     const bool is_early = indexes != 0 && context_->view->rules.min_acks == 0U;
     (is_early ? early_replies_ : replies_)
-        .push_back({tail_->end(), deadline, std::move(request.reply_to)});
+        .push_back({tail_->end(), deadline, std::move(request.reply_to), is_paced});
   }
   return true;
 }
@@ -103,7 +105,11 @@ void write_queue::advance() {
 
 void write_queue::reply_to_all(std::deque<open_reply>& replies, std::uint64_t index) {
   for (; !replies.empty() && replies.front().index <= index; replies.pop_front()) {
-    replies.front().reply_to.tell({});
+    if (replies.front().is_paced) {
+      context_->pace_deletion(stream_.shard, replies.front().reply_to);
+    } else {
+      replies.front().reply_to.tell({});
+    }
   }
 }
 

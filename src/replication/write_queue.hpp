@@ -64,6 +64,7 @@ class write_queue {
     std::uint64_t index;
     std::uint64_t deadline;
     casty::reply_to<journal_status> reply_to;
+    bool is_paced = false;  // see `stream_context::pace_deletion`
   };
   struct known_entity {
     std::optional<std::uint64_t> last = {};  // sequence number; empty: the store is reading it
@@ -75,7 +76,7 @@ class write_queue {
   /// Empty while the store reads the sequence number.
   [[nodiscard]] std::optional<std::uint64_t>& last_of(const std::string& entity);
   void advance();
-  static void reply_to_all(std::deque<open_reply>& replies, std::uint64_t index);
+  void reply_to_all(std::deque<open_reply>& replies, std::uint64_t index);
   [[nodiscard]] bool has_expired() const noexcept;
   void expire(const std::string& obstacle);
   void forget_idle_entities();
