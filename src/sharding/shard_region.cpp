@@ -179,6 +179,7 @@ shard_actors open_shards(clustered_actor_system& node, const shard_protocol& pro
   const auto shards = std::make_shared<actors_and_storage>();
   shards->storage = type.storage;
   type.shards = shards;  // no entity starts before it is complete
+  type.pages = std::make_shared<sharding::list_pages>(options.num_shards);
   const auto shared = std::make_shared<const shard_type>(std::move(type));
   bool is_marked = false;
   try {

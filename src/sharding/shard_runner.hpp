@@ -25,6 +25,7 @@
 #include "sharding/spawn_rules.hpp"
 #include "sharding/storage/shard_access.hpp"
 #include "sharding/storage/type_storage.hpp"
+#include "sharding/wake/list_pages.hpp"
 #include "sharding/wake/list_searches.hpp"
 
 namespace casty::sharding {
@@ -46,6 +47,7 @@ struct shard_type {
   std::shared_ptr<type_storage> storage = {};
   std::shared_ptr<detail::entity_meter> meter = {};
   std::shared_ptr<list_searches> searches = std::make_shared<list_searches>();
+  std::shared_ptr<list_pages> pages = {};
 };
 
 [[nodiscard]] std::string shard_actor_name(const std::string& type, std::uint32_t number);
@@ -68,6 +70,7 @@ class shard_runner final : public shard_host {
   /// Call it after each event that may change the queues of the shard.
   void measure() { meter_.set_waiting(shard_.waiting()); }
   [[nodiscard]] const shard_type& type() const noexcept { return *type_; }
+  [[nodiscard]] std::uint32_t number() const noexcept { return number_; }
   /// `storage_limit::closed` has ended.
   void storage_opened();
   /// Starts the projections that should run in this shard, but do not.

@@ -1,5 +1,6 @@
 #include "sharding/wake/shard_wakes.hpp"
 
+#include <type_traits>
 #include <utility>
 
 #include "cluster/services/node_services.hpp"
@@ -23,6 +24,9 @@ void tell_list(const actor_handle& shard_actor, const actor_handle& entity, Fiel
   tell(shard_actor,
        single_event([entity, ... fields = std::move(fields)](shard_runner& runner) mutable {
          if (const std::string* const id = runner.logic().id_of(entity)) {
+           if constexpr (std::is_same_v<Request, work_announced>) {
+             runner.type().pages->announcement_sent(runner.number());
+           }
            detail::ref_access::make<wake_requests>(runner.open_wake_list())
                .tell(Request{*id, std::move(fields)...});
          }

@@ -12,6 +12,10 @@ constexpr wall_ms late_after = 1000;
 constexpr wall_ms clock_jump_min = 60'000;
 constexpr wall_ms correction_spacing = 10;  // leaves room for reminders that are due
 constexpr std::size_t checkpoint_entries_min = 1000;
+// Each record may cost a new owner one disk read. In exchange for fewer of them, checkpoints store
+// up to 16 further entries for each record.
+constexpr std::size_t checkpoint_records_min = 32;
+constexpr std::size_t entries_per_record_min = 16;
 
 entity_work merged(entity_work known, const entity_work& added) noexcept {
   known.due = std::min(known.due, added.due);
@@ -69,6 +73,7 @@ void wake_entries::replay(const wake_record& record) {
   last_ticket_ = record.last_ticket;
   latest_time_ = record.latest_time;
   stored_entries_ += record.entries.size();
+  ++stored_records_;
   for (const auto& [entity, work] : record.entries) {
     set(entity, work, work.due);
   }
@@ -158,7 +163,12 @@ duration wake_entries::failing_for(const std::string& entity, wall_ms now) const
   return since == failing_since_.end() ? duration() : duration::milliseconds(now - since->second);
 }
 
-// So a list stores about three times its entries.
+bool wake_entries::is_scattered() const noexcept {
+  return stored_records_ >
+         std::max(checkpoint_records_min, entries_.size() / entries_per_record_min);
+}
+
+// The journal keeps up to about three times the entries of a list.
 wake_record wake_entries::take_record(std::uint64_t previous) {
   wake_record record{id_, last_ticket_, latest_time_};
   const auto add = [&](const std::string& entity) {
@@ -169,9 +179,12 @@ wake_record wake_entries::take_record(std::uint64_t previous) {
   while (!changed_.empty() && has_space()) {
     add(changed_.extract(changed_.begin()).value());
   }
-  if (!checkpoint_ && stored_entries_ > (2 * entries_.size()) + checkpoint_entries_min) {
+  ++stored_records_;
+  const bool is_outdated = stored_entries_ > (2 * entries_.size()) + checkpoint_entries_min;
+  if (!checkpoint_ && (is_outdated || is_scattered())) {
     checkpoint_ = checkpoint{previous};
     stored_entries_ = 0;
+    stored_records_ = 1;
   }
   if (checkpoint_) {
     auto each = entries_.lower_bound(checkpoint_->next_entity);

@@ -53,7 +53,8 @@ struct wake_figures {
 /// An entry is never later than the work of its entity. A needless wake-up does no harm.
 ///
 /// A **checkpoint** stores all entries again, over several events. The events before it can then be
-/// deleted, so a replay may begin with any event.
+/// deleted, so a replay may begin with any event. A checkpoint is due when most stored entries are
+/// outdated, or when the list is scattered over many small events.
 class wake_entries {
  public:
   void replay(const wake_record& record);
@@ -90,8 +91,12 @@ class wake_entries {
   [[nodiscard]] duration failing_for(const std::string& entity, wall_ms now) const;
 
   [[nodiscard]] bool has_changes() const noexcept { return !changed_.empty() || checkpoint_; }
+  /// The next record begins a checkpoint, so it is worth writing even without changes.
+  [[nodiscard]] bool is_scattered() const noexcept;
   /// @param previous  The sequence number of the last event.
   [[nodiscard]] wake_record take_record(std::uint64_t previous);
+  /// Whether the record that is being written completes a checkpoint.
+  [[nodiscard]] bool ends_checkpoint() const noexcept { return replaced_ != 0; }
   /// Returns the sequence number up to which events can be deleted; 0: none.
   [[nodiscard]] std::uint64_t written() noexcept;
 
@@ -125,6 +130,7 @@ class wake_entries {
   std::vector<std::string> announced_;
   std::set<std::string> changed_;
   std::size_t stored_entries_ = 0;  // since the last checkpoint began
+  std::size_t stored_records_ = 0;  // likewise
   std::optional<checkpoint> checkpoint_;
   std::uint64_t replaced_ = 0;
 };

@@ -19,6 +19,7 @@
 #include "sharding/storage/journal_calls.hpp"
 #include "sharding/storage/shard_access.hpp"
 #include "sharding/storage/taken_by.hpp"
+#include "sharding/wake/list_pages.hpp"
 #include "sharding/wake/task_parcel.hpp"
 #include "sharding/wake/wake_entries.hpp"
 #include "sharding/wake/wake_places.hpp"
@@ -33,6 +34,9 @@ constexpr duration silence_max = duration::seconds(600);
 constexpr duration other_behavior_timeout = duration::seconds(5);
 constexpr duration wake_tick = duration::seconds(1);  // for reports, figures and failures
 constexpr duration closed_list_pause = duration::milliseconds(100);
+// The idle lists of a type spread their checkpoints over this time, because each one deletes
+// records all over the file.
+constexpr std::int64_t idle_checkpoints_ms = 30'000;
 constexpr wall_ms due_soon = 5000;  // a woken entity keeps running for work within this time
 
 struct wake_up_ended {
@@ -76,6 +80,7 @@ class wake_list {
   }
 
   void take(work_announced&& announced) {
+    type_->pages->announcement_received(shard_);
     waiting_.push_back(std::move(announced));
     review_soon();
   }
@@ -161,14 +166,39 @@ class wake_list {
   task<void> replay() {
     entries_ = {};
     ++recoveries_;
-    return log_.replay_from_oldest([this](const stored_value& event, std::uint64_t number) {
+    const detail::entity_log::event_reader reader = [this](const stored_value& event,
+                                                           std::uint64_t number) {
       entries_.replay(detail::decode_event<wake_record>(event, name_, number));
       return true;
-    });
+    };
+    bool has_more = co_await replay_page(reader);
+    while (has_more) {
+      list_pages& pages = *type_->pages;
+      detail::place_wait place(self(), pages.pool(), shard_);
+      if (pages.is_awaited(shard_) || !waiting_.empty()) {
+        pages.pool().grant_all(shard_);
+      }
+      (void)co_await place;
+      has_more = co_await replay_page(reader);
+    }
+  }
+  task<bool> replay_page(const detail::entity_log::event_reader& reader) {
+    auto loading = log_.load_next().outcome();
+    result<event_page> reply = co_await loading;
+    const event_page page = log_.checked(std::move(reply), "loading events");
+    if (!page.events.empty()) {
+      log_.continue_after(page.first - 1);
+    }
+    co_return log_.apply(page, reader);
   }
   void recovered() {
     entries_.open(admitted_epoch(),
                   (system_->platform.random->next() + (2 * admitted_epoch())) | 1U);
+    if (idle_checkpoint_at_ != duration::max()) {
+      idle_checkpoint_at_ =
+          system_->now() + wake_tick +
+          duration::milliseconds(idle_checkpoints_ms * shard_ / layout().num_shards);
+    }
   }
 
   [[nodiscard]] detail::cell* self() const noexcept {
@@ -202,6 +232,15 @@ class wake_list {
     return entries_.next_wake_up() <= now() && may_wake();
   }
 
+  // Of a write that no announcement waits for. Release 0.5 leaves a growing list scattered, and
+  // that list may never change again.
+  [[nodiscard]] duration next_write() const {
+    if (entries_.has_changes()) {
+      return writes_at_;
+    }
+    return entries_.is_scattered() && may_wake() ? idle_checkpoint_at_ : duration::max();
+  }
+
   void review_soon() {
     if (!std::exchange(is_review_queued_, true)) {
       ctx_.self().tell(wake_review{});
@@ -229,8 +268,7 @@ class wake_list {
       places_.begin(entity, system_->now());
       wake(std::move(entity), first_silence);
     }
-    const bool may_write = is_only_owner() && system_->now() >= writes_at_;
-    if (!waiting_.empty() || (entries_.has_changes() && may_write)) {
+    if (!waiting_.empty() || (is_only_owner() && system_->now() >= next_write())) {
       co_await write();
       set_failing(false);
     } else if (!entries_.is_waking()) {
@@ -261,6 +299,7 @@ class wake_list {
 
   // A journal without fencing takes the write of a former owner, so the grants need the lease.
   task<void> write() {
+    idle_checkpoint_at_ = duration::max();  // a full disk must not cause one replay after another
     std::vector<wake_ticket> tickets;
     while (tickets.size() < std::min(waiting_.size(), wake_record::entries_max / 2)) {
       const work_announced& each = waiting_[tickets.size()];
@@ -272,10 +311,12 @@ class wake_list {
     }
     std::vector<stored_value> events;
     events.push_back(stored_value::of(entries_.take_record(log_.sequence())));
-    auto writing = log_.append(events, {.epoch = admitted_epoch(), .is_early = true}).outcome();
+    // An unconfirmed record may be lost with its epoch, while the deletion arrives in the next one.
+    const bool is_early = !entries_.ends_checkpoint();
+    auto writing = log_.append(events, {.epoch = admitted_epoch(), .is_early = is_early}).outcome();
     result<journal_status> reply = co_await writing;
     log_.end_append(std::move(reply));
-    if (const std::uint64_t replaced = entries_.written(); replaced != 0) {
+    if (const std::uint64_t replaced = entries_.written(); replaced != 0 && log_.is_current()) {
       log_.delete_events(replaced);
     }
     writes_at_ = entries_.has_changes() ? duration() : system_->now() + wake_tick;
@@ -344,11 +385,12 @@ class wake_list {
       delay = wake_tick;
     } else if (!waiting_.empty()) {
       review_soon();
-    } else if (!entries_.empty() || entries_.has_changes()) {
+    } else if (const duration write_at = next_write();
+               !entries_.empty() || write_at != duration::max()) {
       delay = std::min(
           {delay,
            places_.waits() ? wake_tick : detail::delay_until(entries_.next_wake_up(), wall_time()),
-           entries_.has_changes() ? writes_at_ - steady : delay});
+           write_at != duration::max() ? write_at - steady : delay});
       delay = std::max(delay, may_wake() ? duration() : closed_list_pause);
     }
     if (delay != duration::max()) {
@@ -468,6 +510,7 @@ class wake_list {
   std::uint64_t recoveries_ = 0;
   duration clock_offset_;
   duration writes_at_;  // the reports, unless an announcement comes first
+  duration idle_checkpoint_at_;
   duration recovers_at_;
   journal_status failure_;
   duration publishes_at_;

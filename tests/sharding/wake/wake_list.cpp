@@ -162,8 +162,17 @@ TEST_CASE("sharding/wake/wake_list: a checkpoint over several events keeps all e
       for (std::int64_t hours = 19; hours > 11; --hours) {
         all.perform_in_many(500, {{action::once, "key", hours * hour_ms}});
       }
-      (void)all.after(3s, first);
-      const stored_list list = all.journals.lists.begin()->second;
+      const auto read_list = [&] {
+        all.journals.forget();
+        (void)all.after(3s, first);
+        return all.journals.lists.begin()->second;
+      };
+      // The time of the last checkpoint depends on how the announcements have shared their records.
+      // With twice its entries, a list is at most 1,000 entries away from the next one.
+      if (read_list().read_entries >= std::uint64_t{2} * count) {
+        all.perform_in_many(1500, {{action::once, "key", 11 * hour_ms}});
+      }
+      const stored_list list = read_list();
       CHECK(list.has_deleted_events);
       CHECK(list.read_entries < 2 * list.entries.size());
 
