@@ -103,6 +103,8 @@ std::optional<stream_damage> file_check::step(step_deadline end) {
   return found;
 }
 
+bool file_check::advance() { return advance(step_deadline()); }
+
 // The indexes of streams come first, so that the loads after a failover find them verified.
 bool file_check::advance(step_deadline end) {
   if (!has_verified_ && verify_next_ && verify_next_(last_stream_)) {

@@ -45,7 +45,8 @@ class file_check {
   /// Like `step`, but it also throws `stream_damage`, and the failure of a read.
   ///
   /// @returns  False at the end of the pass.
-  [[nodiscard]] bool advance(step_deadline end = {});
+  [[nodiscard]] bool advance(step_deadline end);
+  [[nodiscard]] bool advance();
 
  private:
   // False at the end of the tree.
