@@ -133,6 +133,12 @@ struct store_probe {
   // Its check in the background has found damage, which the next read of a snapshot reports.
   bool is_damaged = false;
   std::size_t commits = 0;
+  bool has_steps = false;
+  unsigned unfinished_steps = 0;  // they reply at once, so only a store in memory keeps the order
+
+  [[nodiscard]] bool take_step() noexcept {
+    return unfinished_steps != 0 && unfinished_steps-- != 0;
+  }
 };
 
 class probed_store final : public casty::streams::stream_store {
@@ -163,7 +169,16 @@ class probed_store final : public casty::streams::stream_store {
   }
   void load(std::uint32_t shard, std::string_view entity, std::uint64_t previous,
             std::size_t count_max, casty::reply_to<casty::event_page> done) override {
-    inner_->load(shard, entity, previous, count_max, done);
+    if (probe_->take_step()) {
+      done.tell(casty::detail::refusal<casty::event_page>(casty::streams::unfinished_query()));
+    } else {
+      inner_->load(shard, entity, previous, count_max, done);
+    }
+  }
+  [[nodiscard]] bool use_steps() noexcept override { return probe_->has_steps; }
+  void await_deletions(std::uint32_t /*shard*/,
+                       casty::reply_to<casty::journal_status> done) override {
+    done.tell(probe_->take_step() ? casty::streams::unfinished_query() : casty::journal_status());
   }
   // The tests call none of these.
   void entities(std::uint32_t /*shard*/, std::string_view /*previous*/, std::size_t /*count_max*/,
@@ -261,6 +276,39 @@ struct planner_shard {
   store_probe probe;
   const casty::detail::fencing_token* token = nullptr;
 };
+
+TEST_CASE("replication/replicator: loads and large deletions reply after their last step") {
+  planner_shard shard{.probe = {.has_steps = true, .unfinished_steps = 100}};
+  with_spawned_lists(1, {}, [&shard](spawned_lists& lists) {
+    auto& system = (*lists.c)[0].system();
+    const casty::journal file =
+        std::make_shared<probed_file>(casty::in_memory_journal(), shard.probe);
+    const auto entity = [&shard, file](const std::string& /*id*/) { return shard.planner(file); };
+    const casty::sharding_options options{
+        .num_shards = 1, .journal = file, .replication = {.replicas = 2}};
+    const auto planners = system.spawn(behaviors::sharded(entity, options), type_name);
+    lists.wait(10);
+    for (unsigned each = 0; each < 300; ++each) {
+      REQUIRE(system.ask<Plan>(planners["one"], 0).get());
+    }
+    REQUIRE(shard.probe.unfinished_steps == 0);
+    std::vector<unsigned> steps_left;
+    const auto receiver = system.spawn(behaviors::receive<casty::journal_status>(
+        [&](const casty::journal_status& status) {
+          CHECK(!status.failed());
+          steps_left.push_back(shard.probe.unfinished_steps);
+          return behaviors::same;
+        }));
+
+    shard.probe.unfinished_steps = 100;
+    for (const std::uint64_t sequence : {10U, 290U}) {
+      (*casty::sharding::access_of(*shard.token).store())->delete_to("planner", sequence, receiver);
+      lists.wait(1);
+    }
+
+    CHECK(steps_left == std::vector<unsigned>{100, 0});
+  });
+}
 
 // A tick adds a commit at times.
 TEST_CASE("replication/replicator: an announcement shares the commits of its command") {
