@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "casty/wire/codec.hpp"
+#include "core/fork_locks.hpp"
 
 namespace casty::detail {
 
@@ -22,8 +23,9 @@ constexpr auto platform_libraries = std::to_array<std::string_view>(
     {// the kernel and the C runtime
      "linux-vdso", "linux-gate", "ld-linux", "ld-musl", "ld64.so", "libc.so", "libc.musl",
      "libm.so", "libmvec.so", "libdl.so", "libpthread.so", "librt.so", "libresolv.so", "libnss_",
+     "libutil.so", "libanl.so",
      // the C++ runtimes
-     "libstdc++.so", "libc++.so", "libc++abi.so", "libgcc_s.so", "libatomic.so",
+     "libstdc++.so", "libc++.so", "libc++abi.so", "libgcc_s.so", "libatomic.so", "libunwind.so",
      // the dependencies of casty
      "libsqlite3.so", "libpq.so", "libssl.so", "libcrypto.so", "libspdlog.so", "libfmt.so",
      "libtomlplusplus.so"});
@@ -180,6 +182,11 @@ std::uint64_t count_loader_changes() noexcept {
   return changes;
 }
 
+// It also covers `dl_iterate_phdr`, whose own lock would stay locked in a child of `fork`.
+constinit std::mutex loaded_code_mutex;
+
+[[gnu::constructor]] void hold_loaded_code_during_fork() { hold_during_fork(loaded_code_mutex); }
+
 }  // namespace
 
 // A library that both the program and the platform need counts, whether or not the platform has
@@ -201,11 +208,10 @@ std::uint64_t hash_of_program(std::span<const loaded_binary> binaries) {
 
 // Each call of `stored_in` needs the hash, and a binary without a build id takes long to read.
 std::uint64_t hash_of_loaded_code() {
-  static std::mutex mutex;
   static std::optional<std::uint64_t> hashed_at;
   static std::uint64_t hash = 0;
+  const std::lock_guard lock(loaded_code_mutex);
   const std::uint64_t changes = count_loader_changes();
-  const std::lock_guard lock(mutex);
   if (hashed_at != changes) {
     hash = hash_of_program(list_loaded_binaries());
     hashed_at = changes;

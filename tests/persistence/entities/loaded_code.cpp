@@ -1,6 +1,11 @@
 #include "persistence/entities/loaded_code.hpp"
 
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <atomic>
 #include <cstdint>
+#include <thread>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -41,6 +46,31 @@ TEST_CASE("persistence/entities/loaded_code: a library that both need counts, al
 
   CHECK(hash_with({rules, numbers, client}) == hash_with({rules, numbers}));
   CHECK(hash_with({rules, numbers, client}) != hash_with({rules, {numbers.path, 16}, client}));
+}
+
+TEST_CASE("persistence/entities/loaded_code: a child of fork inherits no lock of another thread") {
+  const std::uint64_t expected = casty::detail::hash_of_loaded_code();
+  std::atomic<bool> is_over = false;
+  std::thread other([&is_over] {
+    while (!is_over) {
+      (void)casty::detail::hash_of_loaded_code();
+    }
+  });
+
+  int status = 0;
+  for (int children = 0; children < 20 && status == 0; ++children) {
+    const pid_t child = ::fork();
+    if (child == 0) {
+      ::alarm(30);  // ends a child that hangs
+      ::_exit(casty::detail::hash_of_loaded_code() == expected ? 0 : 1);
+    }
+    status = -1;
+    ::waitpid(child, &status, 0);
+  }
+  is_over = true;
+  other.join();
+
+  CHECK(status == 0);
 }
 
 }  // namespace loaded_code_test
