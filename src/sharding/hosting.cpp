@@ -20,15 +20,12 @@ shard_actors host_entities(clustered_actor_system& node, std::string_view name,
   services.require_member("host");
   const std::string type(name);
   const sharding::type_settings chosen = sharding::resolve(node, type, options);
+  const handler_versions versions{
+      .replay = chosen.replay_version, .program = services.hosting.version, .is_hosted = true};
   // NOLINTBEGIN(bugprone-unchecked-optional-access): `resolve` sets both
-  const auto kind =
-      std::make_shared<entity_kind>(make_kind({code,
-                                               *chosen.journal,
-                                               type,
-                                               *chosen.name_prefix,
-                                               options.snapshots,
-                                               options.commands_per_write,
-                                               {chosen.replay_version, services.hosting.version}}));
+  const auto kind = std::make_shared<entity_kind>(
+      make_kind({code, *chosen.journal, type, *chosen.name_prefix, options.snapshots,
+                 options.commands_per_write, versions}));
   // NOLINTEND(bugprone-unchecked-optional-access)
   kind->lacks_replay_version = kind->cache && !chosen.replay_version;
   const auto send = [&directory = services.shards, type](const std::string& id,

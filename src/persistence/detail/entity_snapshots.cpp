@@ -88,6 +88,7 @@ bool lacks_fields(const wire::type_label& snapshot, const wire::type_label& stat
 }  // namespace
 
 task<entity_snapshots::start> entity_snapshots::restore(entity_base& entity, entity_log& log) {
+  is_sampling_ = false;
   is_partial_ = false;
   is_explicit_ = false;
   bytes_to_pay_ = 0;
@@ -229,7 +230,9 @@ task<void> entity_snapshots::load(entity_base& entity, entity_log& log,
 task<void> entity_snapshots::load_sample(entity_base& entity, entity_log& log,
                                          const stored_snapshot& snapshot) {
   snapshot_sample sample;
+  is_sampling_ = true;
   co_await sample.rebuild(entity, log, snapshot.sequence);
+  is_sampling_ = false;
   const bool has_skipped_fields = std::exchange(is_partial_, false);
   co_await load(entity, log, snapshot);
   if (!has_skipped_fields && log.sequence() == snapshot.sequence) {
@@ -278,6 +281,9 @@ task<bool> entity_snapshots::skip_gap(entity_base& entity, entity_log& log,
 void entity_snapshots::become_partial(const entity_base& entity, const entity_log& log,
                                       const stored_type& stored) {
   is_partial_ = !entity.snapshots().drops_unknown_fields;
+  if (is_sampling_) {
+    return;
+  }
   const wire::type_label& label = stored.label();
   system_services& system = *system_of(log.actor());
   const bool is_first = system.measures.newer_types.change(

@@ -89,6 +89,7 @@ class entity_snapshots {
   std::uint32_t bytes_to_pay_ = 0;
   bool is_partial_ = false;
   bool is_explicit_ = false;
+  bool is_sampling_ = false;  // the state is only rebuilt for a comparison
 };
 
 }  // namespace casty::detail

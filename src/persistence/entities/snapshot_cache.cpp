@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstdio>
+#include <span>
 #include <string>
 
 #include "casty/wire/detail/sorted_tables.hpp"
@@ -20,29 +21,37 @@ constexpr std::size_t program_digits = 16;
 // A class may be unable to encode its initial value, but able to encode later ones.
 std::uint64_t hash_of_initial_state(const entity_code& code) {
   try {
-    return hash_of_state(*code.codec, code.untyped_initial_state);
+    return hash_of_state(*code.codec, code.untyped_initial_state).exact;
   } catch (...) {
     return 0;
   }
 }
 
+std::uint64_t hash_of_state_bytes(std::span<const std::byte> bytes) {
+  return wire::fingerprint_of_text({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
+}
+
 }  // namespace
 
-std::uint64_t hash_of_state(const state_codec& codec, const void* state) {
+state_hash hash_of_state(const state_codec& codec, const void* state) {
   wire::detail::sorted_tables tables;  // NOLINT(misc-const-correctness): the encoder changes it
   const stored_value encoded = codec.save(state);
-  return wire::fingerprint_of_text(
-      {reinterpret_cast<const char*>(encoded.bytes.data()), encoded.bytes.size()});
+  std::array<std::uint32_t, 256> counts = {};
+  for (const std::byte each : encoded.bytes) {
+    ++counts[std::to_integer<std::size_t>(each)];
+  }
+  return {hash_of_state_bytes(encoded.bytes),
+          hash_of_state_bytes(std::as_bytes(std::span(counts)))};
 }
 
 stored_type cache_label(const entity_code& code, const handler_versions& versions) {
   const std::string handlers =
       versions.replay ? "replay " + *versions.replay
                       : "build " + std::to_string(hash_of_loaded_code()) + ' ' + versions.program;
+  const std::uint64_t initial = versions.is_hosted ? hash_of_initial_state(code) : 0;
   std::array<char, program_digits + 1> digits = {};
-  (void)std::snprintf(
-      digits.data(), digits.size(), "%016" PRIx64,
-      wire::fingerprint_of_text(std::to_string(hash_of_initial_state(code)) + ' ' + handlers));
+  (void)std::snprintf(digits.data(), digits.size(), "%016" PRIx64,
+                      wire::fingerprint_of_text(std::to_string(initial) + ' ' + handlers));
   const wire::type_label& label = code.codec->type().label();
   const std::string name =
       std::string(cache_prefix).append(digits.data()).append("/").append(label.name);

@@ -20,10 +20,17 @@ struct handler_versions {
   /// See `entity_options::replay_version`. Without it, the build and `program` stand for it.
   std::optional<std::string> replay = {};
   std::string program = {};
+  /// Each actor of `stored_in` may have its own initial state. The process and the journal keep
+  /// every label, so the label covers the initial state only for a hosted type.
+  bool is_hosted = false;
 };
 
-/// Does not depend on the order of hash tables.
-[[nodiscard]] std::uint64_t hash_of_state(const state_codec& codec, const void* state);
+struct state_hash {
+  std::uint64_t exact = 0;      // does not depend on the order of standard hash tables
+  std::uint64_t unordered = 0;  // does not depend on the order of the bytes at all
+};
+
+[[nodiscard]] state_hash hash_of_state(const state_codec& codec, const void* state);
 /// @param code  Has a codec.
 [[nodiscard]] stored_type cache_label(const entity_code& code, const handler_versions& versions);
 /// The label of the state in a cache of any program. Empty for another snapshot.

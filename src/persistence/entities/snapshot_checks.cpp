@@ -17,6 +17,8 @@ namespace {
 
 constexpr unsigned snapshot_samples_max = 8;
 constexpr std::uint64_t sampled_records_max = 1000;
+// Half of the default `wait_max`, so that a sample does not cause refusals.
+constexpr duration sample_time_max = duration::seconds(1);
 constexpr std::uint64_t unversioned_records_max = 1000;
 
 // True for the first `times` calls with this check and the type of this entity.
@@ -59,9 +61,13 @@ bool apply_to_sample(entity_base& entity, const stored_value& event, std::uint64
   return is_about_requests(event) || messages_in(event) || entity.replay(event, sequence);
 }
 
-// False if an event is missing or unknown, or if the journal has failed.
+// False if an event is missing or unknown, or if the journal has failed or is slow.
 task<bool> replay_for_sample(entity_base& entity, const entity_log& log, std::uint64_t last) {
+  const duration deadline = system_of(log.actor())->now() + sample_time_max;
   for (std::uint64_t applied = 0; applied < last;) {
+    if (system_of(log.actor())->now() >= deadline) {
+      co_return false;
+    }
     auto loading = log.load(applied, last - applied).outcome();
     result<event_page> page = co_await loading;
     end_timed(log.actor(), page);
@@ -92,7 +98,7 @@ task<void> snapshot_sample::rebuild(entity_base& entity, const entity_log& log,
   try {
     const bool is_complete = co_await replay_for_sample(entity, log, sequence);
     if (is_complete) {
-      rebuilt_hash_ = hash_of_state(*entity.codec(), entity.state());
+      hash_rebuilt_state(entity, log, sequence);
     }
   } catch (...) {
     // A new version would make this worse, so it has a text of its own.
@@ -107,9 +113,30 @@ task<void> snapshot_sample::rebuild(entity_base& entity, const entity_log& log,
   entity.reset_state();
 }
 
-void snapshot_sample::compare(entity_base& entity, const entity_log& log) const {
+// Decoding can reorder a heap or the hash table of another library, or normalize a value. So the
+// rebuilt state is decoded like a snapshot. If that changes its bytes, their order may also depend
+// on earlier restarts, and must not count.
+void snapshot_sample::hash_rebuilt_state(entity_base& entity, const entity_log& log,
+                                         std::uint64_t sequence) {
+  const state_codec& codec = *entity.codec();
   try {
-    if (rebuilt_hash_ && *rebuilt_hash_ != hash_of_state(*entity.codec(), entity.state())) {
+    const state_hash replayed = hash_of_state(codec, entity.state());
+    codec.load(entity.state(), {sequence, codec.save(entity.state())}, log.id());
+    rebuilt_hash_ = hash_of_state(codec, entity.state());
+    has_stable_order_ = rebuilt_hash_->exact == replayed.exact;
+  } catch (...) {
+    rebuilt_hash_.reset();  // loading or saving the real snapshot reports such a failure
+  }
+}
+
+void snapshot_sample::compare(entity_base& entity, const entity_log& log) const {
+  if (!rebuilt_hash_) {
+    return;
+  }
+  try {
+    const state_hash loaded = hash_of_state(*entity.codec(), entity.state());
+    if (has_stable_order_ ? loaded.exact != rebuilt_hash_->exact
+                          : loaded.unordered != rebuilt_hash_->unordered) {
       report_stale_snapshot(entity, log, "a replay gives another state");
     }
   } catch (...) {
@@ -136,8 +163,7 @@ void check_state_size(const entity_base& entity, const entity_log& log, std::siz
     logger(system_of(log.actor()))
         .warning(
             "a state has grown beyond 4 MiB; above 8 MiB it gets no snapshots, and each start "
-            "takes "
-            "longer. Split the entity",
+            "takes longer. Split the entity",
             {{"entity", log.id()}, {"bytes", bytes}});
   }
 }

@@ -8,6 +8,7 @@
 
 #include "casty/core/task.hpp"
 #include "casty/persistence/detail/entity_base.hpp"
+#include "persistence/entities/snapshot_cache.hpp"
 #include "persistence/log/entity_log.hpp"
 
 namespace casty::detail {
@@ -23,13 +24,17 @@ class snapshot_sample {
                                       std::uint64_t sequence);
 
   /// Replays the events up to `sequence`. The entity has its initial state before and afterwards.
+  /// It gives up if the storage is slow, because requests wait for it.
   [[nodiscard]] task<void> rebuild(entity_base& entity, const entity_log& log,
                                    std::uint64_t sequence);
   /// Call it when the entity has the state of the snapshot. Does nothing without a rebuilt state.
   void compare(entity_base& entity, const entity_log& log) const;
 
  private:
-  std::optional<std::uint64_t> rebuilt_hash_;
+  void hash_rebuilt_state(entity_base& entity, const entity_log& log, std::uint64_t sequence);
+
+  std::optional<state_hash> rebuilt_hash_;
+  bool has_stable_order_ = true;
 };
 
 // Each system writes these entries once for each type.
