@@ -79,11 +79,13 @@ task<behavior_base> entity_base::run(void* command, const command_handler& handl
 task<behavior_base> entity_base::serve(recovery /*message*/) {
   cell* const self = core_->state.log().actor();
   auto recovering = core_->batch.make_current([self](replay_moment moment) {
-    return moment == replay_moment::hand_off ? !return_requests(self) : !skip_waiting_asks(self);
+    return moment == replay_moment::hand_off ? !leave_to_next_owner(self)
+                                             : !skip_waiting_asks(self);
   });
   co_await recovering;
-  // Usually a snapshot follows a command, but all callers may have given up.
-  if (core_->state.is_snapshot_urgent() && skip_waiting_asks(self)) {
+  // A caller gets its reply first, and the snapshot follows that command. Any other message may be
+  // the passivation, which would lose the result of the replay.
+  if (core_->state.is_snapshot_urgent() && (skip_waiting_asks(self) || !is_ask_next(self))) {
     co_await core_->batch.save_snapshot();
   }
   co_return behavior_base(outcome::same);

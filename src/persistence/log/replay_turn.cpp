@@ -1,8 +1,10 @@
 #include "persistence/log/replay_turn.hpp"
 
 #include "casty/core/detail/fencing_token.hpp"
+#include "casty/persistence/detail/entity_base.hpp"
 #include "persistence/messages/wake_host.hpp"
 #include "persistence/storage_host.hpp"
+#include "runtime/messaging/identified_requests.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
@@ -13,7 +15,23 @@ namespace {
 constexpr std::uint64_t ordinary_replay_records_max = 256;
 constexpr duration long_replay_turn = duration::seconds(1);
 
+// A closing shard would refuse stored work after the replay anyway. A lost receipt makes its entity
+// repeat the delivery, and a watcher registers again with each read.
+bool is_repeated_by_casty(envelope* message) noexcept {
+  const message_operations& type = *message->operations;
+  if (type.is_own && type.name == operations_of<entity_call>.name) {
+    const open_task* const posted = payload_of<entity_call>(message).call.get();
+    return posted != nullptr &&
+           (posted->is_queued_work() || posted->is<wake_up_task, receipt_task>());
+  }
+  return type.is_own && type.name.starts_with("watched<");
+}
+
 }  // namespace
+
+bool leave_to_next_owner(cell* entity) noexcept {
+  return return_requests(entity, &is_repeated_by_casty);
+}
 
 replay_turn::~replay_turn() {
   if (is_long()) {

@@ -19,6 +19,10 @@ enum class replay_moment : std::uint8_t {
 /// Returns whether the entity still needs its replay. An empty function stands for true.
 using replay_demand = std::function<bool(replay_moment)>;
 
+/// Lets the next owner of a closing shard handle the messages of a replaying entity. It does
+/// nothing, and returns false, if one of them would be lost.
+[[nodiscard]] bool leave_to_next_owner(cell* entity) noexcept;
+
 /// The place of one replay in the pools of its type.
 ///
 /// Each replay begins in the large pool, because its length is unknown. If many records remain

@@ -17,8 +17,6 @@ namespace casty::detail {
 
 namespace {
 
-constexpr std::uint8_t marker_flag = 64;  // of a system message `call`
-
 // The markers of one family share it.
 struct family_pass {
   explicit family_pass(std::function<void(bool)> then) noexcept : passed(std::move(then)) {}
@@ -107,11 +105,6 @@ void stop_behind_mailbox(const actor_handle& actor) { send_marker(actor, nullptr
 void stop_with_backlog(const actor_handle& actor) {
   post(make_system_message<worker_call>(system_message::call, actor, &log_and_stop));
   interrupt_turn(*home_of(actor.actor));
-}
-
-bool is_marker(const envelope* queued) noexcept {
-  return queued != nullptr && queued->kind == envelope_kind::system &&
-         queued->tag == tag_of(system_message::call) && (queued->flags & marker_flag) != 0;
 }
 
 }  // namespace casty::detail

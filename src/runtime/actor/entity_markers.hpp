@@ -8,6 +8,7 @@
 #include <functional>
 
 #include "casty/core/detail/envelope.hpp"
+#include "runtime/state/marker_flag.hpp"
 
 namespace casty::detail {
 
@@ -18,8 +19,5 @@ void post_family_marker(const actor_handle& to, std::function<void(bool has_stas
 void stop_behind_mailbox(const actor_handle& actor);
 /// Stops the actor after its current message, and logs how many messages it loses.
 void stop_with_backlog(const actor_handle& actor);
-
-/// @param queued  May be null.
-[[nodiscard]] bool is_marker(const envelope* queued) noexcept;
 
 }  // namespace casty::detail

@@ -5,7 +5,6 @@
 
 #include "casty/core/detail/ask_state.hpp"
 #include "casty/runtime/events.hpp"
-#include "runtime/actor/entity_markers.hpp"
 #include "runtime/messaging/ask_deadlines.hpp"
 #include "runtime/messaging/ask_queue.hpp"
 #include "runtime/messaging/bounded_mailbox.hpp"
@@ -14,6 +13,7 @@
 #include "runtime/messaging/traced_messages.hpp"
 #include "runtime/messaging/urgent_messages.hpp"
 #include "runtime/services/system_services.hpp"
+#include "runtime/state/marker_flag.hpp"
 #include "runtime/state/worker.hpp"
 
 namespace casty::detail {
@@ -44,28 +44,37 @@ bool is_skipped(const cell* entity, envelope* carrier) noexcept {
          token->host->skips(ask, entity);
 }
 
-void discard_failed_ask(cell* entity, envelope* carrier) noexcept {
+// Null if the entry of the mailbox is not a carrier.
+identified_message* carried_by(envelope* queued) noexcept {
+  const bool is_carrier = queued->kind == envelope_kind::system
+                              ? queued->tag == tag_of(system_message::identified_request)
+                              : (queued->flags & carrier_flag) != 0;
+  return is_carrier ? &payload_of<identified_message>(queued) : nullptr;
+}
+
+void discard_unhandled(cell* entity, envelope* queued) noexcept {
   worker& worker = *worker::current();
-  if (carrier->kind == envelope_kind::counted) {
+  if (queued->kind == envelope_kind::counted) {
     release_permit_of_message(worker, entity);
   }
-  discard_traced(take_carried(carrier));
+  discard_traced(carried_by(queued) != nullptr ? take_carried(queued) : queued);
   worker.count_own_message();
 }
 
 // Only a type with `wait_max` may refuse attempts.
-bool is_returnable(const envelope* queued) noexcept {
-  if (queued->kind == envelope_kind::system || (queued->flags & carrier_flag) == 0) {
-    return false;
+bool is_returnable(envelope* queued, repetition_test is_repeated) noexcept {
+  if (const identified_message* const carried = carried_by(queued)) {
+    return carried->request.operations != nullptr &&
+           (carried->queue != nullptr || (is_repeated != nullptr && is_repeated(carried->message)));
   }
-  const auto& carried = payload_of<identified_message>(const_cast<envelope*>(queued));
-  return carried.request.operations != nullptr && carried.queue != nullptr;
+  const bool is_tell =
+      queued->kind == envelope_kind::message || queued->kind == envelope_kind::counted;
+  return is_tell && is_repeated != nullptr && is_repeated(queued);
 }
 
-bool needs_this_owner(const envelope* queued) noexcept {
-  const bool is_stop = queued->kind == envelope_kind::system &&
-                       queued->tag == tag_of(system_message::stop_when_idle);
-  return !is_stop && !is_marker(queued) && !is_returnable(queued);
+bool is_part_of_hand_off(const envelope* queued) noexcept {
+  return is_marker(queued) || (queued->kind == envelope_kind::system &&
+                               queued->tag == tag_of(system_message::stop_when_idle));
 }
 
 }  // namespace
@@ -162,25 +171,31 @@ envelope* unwrap_lost_ask(envelope* carrier, dead_letter_reason reason) noexcept
   return take_carried(carrier);
 }
 
+bool is_ask_next(const cell* entity) noexcept {
+  return !entity->mail.empty() && (entity->mail.first()->flags & carrier_flag) != 0;
+}
+
 // A remembered entity runs without messages, too.
 bool skip_waiting_asks(cell* entity) noexcept {
   bool has_skipped = false;
-  for (; !entity->mail.empty() && (entity->mail.first()->flags & carrier_flag) != 0 &&
-         is_skipped(entity, const_cast<envelope*>(entity->mail.first()));
+  for (; is_ask_next(entity) && is_skipped(entity, const_cast<envelope*>(entity->mail.first()));
        has_skipped = true) {
-    discard_failed_ask(entity, entity->mail.pop());
+    discard_unhandled(entity, entity->mail.pop());
   }
   return has_skipped && entity->mail.empty() && !entity->rare->needs_lease;
 }
 
-bool return_requests(cell* entity) noexcept {
+bool return_requests(cell* entity, repetition_test is_repeated) noexcept {
   constexpr std::string_view reason = "its shard moves while it replays a long history";
   const identified_request current = current_request(entity);
   bool must_stay =
       entity->rare->needs_lease ||
       (current.ask != nullptr && (current.operations == nullptr || entity->rare->asks == nullptr));
-  (void)entity->mail.take_first([&must_stay](const envelope* each) {
-    must_stay = must_stay || needs_this_owner(each);
+  const auto may_return = [is_repeated](envelope* each) {
+    return is_returnable(each, is_repeated);
+  };
+  (void)entity->mail.take_first([&](envelope* each) {
+    must_stay = must_stay || !(is_part_of_hand_off(each) || may_return(each));
     return false;
   });
   if (must_stay) {
@@ -189,10 +204,14 @@ bool return_requests(cell* entity) noexcept {
   if (current.ask != nullptr) {
     fail_with_reason(current.ask, errc::unavailable, reason);
   }
-  while (envelope* const carrier = entity->mail.take_first(is_returnable)) {
-    fail_with_reason(payload_of<identified_message>(carrier).request.ask, errc::unavailable,
-                     reason);
-    discard_failed_ask(entity, carrier);
+  while (envelope* const queued = entity->mail.take_first(may_return)) {
+    const identified_message* const carried = carried_by(queued);
+    if (carried != nullptr && carried->request.ask != nullptr) {
+      fail_with_reason(carried->request.ask, errc::unavailable, reason);
+    } else if (carried != nullptr) {
+      carried->request.operations->fail(payload_address(carried->message), errc::unavailable);
+    }
+    discard_unhandled(entity, queued);
   }
   return true;
 }

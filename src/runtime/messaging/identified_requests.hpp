@@ -42,9 +42,16 @@ void post_identified_first(const identified_request& request, envelope* message)
 /// Skips the late asks at the front of the mailbox, before the entity recovers. True if nothing
 /// else has wanted that start.
 [[nodiscard]] bool skip_waiting_asks(cell* entity) noexcept;
-/// For an entity that is far from ready while its shard moves. If it has only requests that their
+/// Whether the mailbox begins with the carrier of an ask.
+[[nodiscard]] bool is_ask_next(const cell* entity) noexcept;
+
+/// Whether casty itself sends this message again if the entity does not handle it.
+using repetition_test = bool (*)(envelope* message) noexcept;
+/// For an entity that is far from ready while its shard moves. If it has only messages that their
 /// senders retry, including the current one, they fail with `unavailable`, and the result is true.
-[[nodiscard]] bool return_requests(cell* entity) noexcept;
+///
+/// @param is_repeated  Null: only requests with an id are returned.
+[[nodiscard]] bool return_requests(cell* entity, repetition_test is_repeated = nullptr) noexcept;
 
 /// Returns the message, and gives its id to the actor. Null if the actor does not remember
 /// requests; then the request has failed.

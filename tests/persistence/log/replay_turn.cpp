@@ -16,6 +16,7 @@
 
 #include <doctest/doctest.h>
 
+#include "casty/sharding/watching.hpp"
 #include "runtime/services/system_services.hpp"
 #include "support/faulty_journal.hpp"
 #include "support/till_kit.hpp"
@@ -71,6 +72,7 @@ struct old_tills {
       c.offer_load(100, 150s, [this] { serve_one_load(); });
       scenario(c);
       loads.clear();
+      CHECK_FALSE(has_stopped_late);
     });
   }
 
@@ -96,6 +98,21 @@ struct old_tills {
   [[nodiscard]] std::ptrdiff_t replies_with(std::int64_t wanted) const {
     return std::ranges::count_if(cents, [&](const auto& each) { return each.second == wanted; });
   }
+  // Stops a node that has many long replays.
+  void leave_within(duration timeout) {
+    simulation::cluster& c = *cluster;
+    const auto meters =
+        casty::detail::living(casty::detail::services_of(c[1].system())->measures.entity_types);
+    REQUIRE(meters.size() == 1);
+    CHECK(meters[0]->long_replays > 20);
+    // A failed invariant would destroy the nodes while their loads are still served.
+    c.always("a late stop is noted", [this, limit = c.now() + timeout, meter = meters[0]] {
+      has_stopped_late |=
+          cluster->now() >= limit && (meter->running != 0 || meter->long_replays != 0);
+      return true;
+    });
+    c[1].stop();
+  }
   void serve_one_load() {
     if (!loads.empty()) {
       const std::function<void()> first = std::move(loads.front());
@@ -108,6 +125,7 @@ struct old_tills {
   std::map<std::string, std::int64_t> cents;  // by id; -1 for a failure
   std::vector<casty::sharded_ref<Till>> hosted;
   int served_loads = 0;
+  bool has_stopped_late = false;
   till_cluster t;
   casty::journal shared = casty::in_memory_journal();
   load_queue loads;
@@ -165,10 +183,44 @@ TEST_CASE("persistence/log/replay_turn: a long replay leaves a snapshot, also wi
   }
 }
 
+TEST_CASE("persistence/log/replay_turn: a replay that outlasts passivate_after leaves a snapshot") {
+  old_tills o;
+  o.t.hosted.passivate_after = 1s;
+  o.run([&](simulation::cluster& c) {
+    o.store("a", 5000);
+    o.read("a", 1s);
+    c.run_for(10s);
+    REQUIRE(o.t.world.applied_events == 5000);
+
+    o.read("a");
+    c.run_for(1s);
+
+    CHECK(o.replies_with(5000) == 1);
+  });
+}
+
+TEST_CASE("persistence/log/replay_turn: a sample gives up if the storage is slow") {
+  old_tills o;
+  o.t.hosted.passivate_after = 2s;
+  o.run([&](simulation::cluster& c) {
+    o.read_old(8, 900);
+    c.run_for(20s);
+    o.cents.clear();
+
+    for (int each = 0; each < 8; ++each) {
+      o.read(std::to_string(each));
+    }
+    c.run_for(1500ms);
+
+    CHECK(o.replies_with(900) == 8);
+  });
+}
+
 TEST_CASE("persistence/log/replay_turn: a leaving node returns requests, and handles its tells") {
   old_tills o;
   int tells = 0;
   SUBCASE("only requests") {}
+  SUBCASE("in bounded mailboxes") { o.t.hosted.mailbox = {.capacity = 1}; }
   SUBCASE("with tells") { tells = 9; }
   o.run([&](simulation::cluster& c) {
     o.read_old(120, 500);
@@ -178,21 +230,78 @@ TEST_CASE("persistence/log/replay_turn: a leaving node returns requests, and han
       o.hosted.front()[id].tell(Book{{.id = each}, casty::ignored});
     }
     c.run_for(3s);
-    const duration limit = c.now() + (tells == 0 ? 1s : 15s);
-    const auto meters =
-        casty::detail::living(casty::detail::services_of(c[1].system())->measures.entity_types);
-    REQUIRE(meters.size() == 1);
-    CHECK(meters[0]->long_replays > 20);
-    c.always("the entities stop in time", [&c, limit, meter = meters[0]] {
-      return c.now() < limit || (meter->running == 0 && meter->long_replays == 0);
-    });
 
-    c[1].stop();
+    o.leave_within(tells == 0 ? 1s : 15s);
 
     c.run_for(90s);
     CHECK(o.replies_with(500) == 120);
     CHECK(std::ssize(o.t.world.runs) == tells);
     CHECK(o.t.log.count("before the end of its backlog") == 0);
+  });
+}
+
+TEST_CASE("persistence/log/replay_turn: a leaving node does not replay for deliveries") {
+  old_tills o;
+  o.run([&](simulation::cluster& c) {
+    for (int each = 0; each < 120; ++each) {
+      o.store(std::to_string(each), 300);
+      o.hosted.front()["sender"].tell(Book{{.tells = std::to_string(each)}, casty::ignored});
+    }
+    c.run_for(3s);
+
+    o.leave_within(1s);
+
+    c.run_for(60s);
+    for (int each = 0; each < 120; ++each) {
+      const auto load = [&](auto done) {
+        o.shared->load("tills/" + std::to_string(each), 300, 100, std::move(done));
+      };
+      const auto page =
+          casty::testkit::detail::journal_reply<casty::event_page>(c[0].system(), load);
+      CHECK(std::ranges::count(page.events, casty::stored_type::of<Entry>(),
+                               &casty::stored_value::type) == 1);
+    }
+  });
+}
+
+TEST_CASE("persistence/log/replay_turn: a leaving node does not replay for watchers") {
+  old_tills o;
+  o.t.hosted.mailbox = {.capacity = 8};
+  o.run([&](simulation::cluster& c) {
+    for (int each = 0; each < 120; ++each) {
+      const std::string id = std::to_string(each);
+      o.store(id, 300);
+      c[0].system().spawn(casty::behaviors::watching<Sum>(
+          tills[id], [&o, id](std::int64_t sum) { o.cents[id] = sum; }, 1));
+    }
+    c.run_for(3s);
+
+    o.leave_within(1s);
+
+    c.run_for(60s);
+    CHECK(o.replies_with(300) == 120);
+  });
+}
+
+TEST_CASE("persistence/log/replay_turn: replays end after a crash, with keys and running_max") {
+  old_tills o;
+  o.t.hosted.running_max = 12;
+  o.run([&](simulation::cluster& c) {
+    for (int each = 0; each < 30; ++each) {
+      const std::string id = std::to_string(each);
+      o.store(id, 300);
+      c[3].system()
+          .ask<Book>(tills[id].once_for("key", 100s), Order{.cents = 1, .reminds = true})
+          .then([&o, id](const casty::result<Verdict>& reply) {
+            o.cents[id] = reply ? reply->value() : -1;
+          });
+    }
+    c.run_for(2s);
+
+    c[1].kill();
+
+    c.run_for(45s);
+    CHECK(o.replies_with(301) == 30);
   });
 }
 
