@@ -62,7 +62,8 @@ std::function<void()> replicator::in_steps(std::uint32_t shard, Query query, The
 void replicator::pace_deletion(std::uint32_t shard, const reply_to<journal_status>& done) {
   const std::pair key(shard, ++last_token_);
   refusals_[key] = [done] { done.tell({}); };
-  repeated_query query([shard](auto& store, auto step) { store.await_deletions(shard, step); });
+  const repeated_query query(
+      [shard](auto& store, auto step) { store.await_deletions(shard, std::move(step)); });
   reads_.add(in_steps<journal_status>(shard, query, [this, key](journal_status& /*status*/) {
     if (const auto reply = refusals_.extract(key)) {
       reply.mapped()();

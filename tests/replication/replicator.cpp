@@ -293,8 +293,8 @@ TEST_CASE("replication/replicator: loads and large deletions reply after their l
     }
     REQUIRE(shard.probe.unfinished_steps == 0);
     std::vector<unsigned> steps_left;
-    const auto receiver = system.spawn(behaviors::receive<casty::journal_status>(
-        [&](const casty::journal_status& status) {
+    const auto receiver = system.spawn(
+        behaviors::receive<casty::journal_status>([&](const casty::journal_status& status) {
           CHECK(!status.failed());
           steps_left.push_back(shard.probe.unfinished_steps);
           return behaviors::same;

@@ -227,7 +227,7 @@ void stream_tables::change_records(open_copy& copy, const streams::stream_change
   }
   note_large_deletions(copy, change);
   if (visible < std::min(copy.large_deletion, streams::visible_end(copy.stored.state))) {
-    behind_.insert(copy.stream);
+    backlog_.insert(copy.stream);
   }
   if (!std::exchange(copy.is_changed, true)) {
     changed_.push_back(copy.stream);
@@ -305,8 +305,8 @@ bool stream_tables::catch_up(open_copy& copy, step_deadline deadline) {
 void stream_tables::continue_indexing() {
   const step_deadline deadline = new_step();
   for (bool has_time = true; has_time && is_behind(); has_time = !deadline.has_passed()) {
-    const auto next = behind_.upper_bound(last_continued_);
-    last_continued_ = behind_.extract(next == behind_.end() ? behind_.begin() : next).value();
+    const auto next = backlog_.upper_bound(last_continued_);
+    last_continued_ = backlog_.extract(next == backlog_.end() ? backlog_.begin() : next).value();
     if (open_copy* const copy = find_stream(last_continued_)) {
       move(*copy, indexing::now, deadline);
     }
@@ -389,7 +389,7 @@ void stream_tables::move(open_copy& copy, indexing mode, step_deadline deadline)
   const std::size_t work_min =
       copy.is_awaited || copy.lag.is_excessive(limits_) ? 2 * copy.inbox.size() : 0;
   if (is_due && mode == indexing::when_due && work_min == 0 && step_of_commit().has_passed()) {
-    behind_.insert(copy.stream);
+    backlog_.insert(copy.stream);
   } else if ((is_due || work_min != 0) && !copy.is_damaged) {
     index_visible(copy, mode == indexing::now ? deadline : step_of_commit(), work_min);
   }
@@ -410,9 +410,9 @@ void stream_tables::index_visible(open_copy& copy, step_deadline deadline, std::
   entities_.begin_batch(copy.stream, deadline, work_min);
   if (add_visible_records(copy)) {
     note_complete_index(copy);
-    behind_.erase(copy.stream);
+    backlog_.erase(copy.stream);
   } else {
-    behind_.insert(copy.stream);
+    backlog_.insert(copy.stream);
   }
   if (const std::uint64_t change = entities_.finish_batch(); copy.index_sum) {
     sums_.put(copy.stream, copy.stored.indexed, *copy.index_sum += change);

@@ -80,11 +80,11 @@ class stream_tables {
                                                  step_deadline deadline);
   /// False if the index is still behind because of a large deletion.
   [[nodiscard]] bool apply_large_deletions(open_copy& copy, step_deadline deadline) {
-    return copy.large_deletion == 0 || !behind_.contains(copy.stream) || catch_up(copy, deadline);
+    return copy.large_deletion == 0 || !backlog_.contains(copy.stream) || catch_up(copy, deadline);
   }
 
   /// True if an index should catch up between commits.
-  [[nodiscard]] bool is_behind() const noexcept { return !behind_.empty(); }
+  [[nodiscard]] bool is_behind() const noexcept { return !backlog_.empty(); }
   /// Makes one step of that work. The streams take turns.
   void continue_indexing();
 
@@ -181,7 +181,7 @@ class stream_tables {
   wire::byte_buffer inbox_row_;        // keeps its capacity for the next commit
   std::size_t late_weight_ = 0;  // of the records that this transaction has indexed from chunks
   step_deadline commit_step_;
-  std::set<std::int64_t> behind_;  // streams; also those that are erased or damaged by now
+  std::set<std::int64_t> backlog_;  // streams; also those that are erased or damaged by now
   std::int64_t last_continued_ = 0;
   bool has_changes_ = false;
   bool has_deletions_ = false;

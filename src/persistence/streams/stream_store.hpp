@@ -171,6 +171,7 @@ class stream_store {
   [[nodiscard]] virtual bool use_steps() noexcept { return false; }
   /// A query that succeeds when the visible large deletions of a shard have removed their records.
   /// Call it only if `use_steps` has returned true.
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): overrides keep it
   virtual void await_deletions(std::uint32_t /*shard*/, reply_to<journal_status> done) {
     done.tell({});
   }

@@ -324,9 +324,7 @@ struct stepping_tables : open_tables {
     (void)tables->entities_of(copy(0));
     commit();
   }
-  [[nodiscard]] bool step() {
-    return tables->try_entities_of(copy(0), {}, passed) != nullptr;
-  }
+  [[nodiscard]] bool step() { return tables->try_entities_of(copy(0), {}, passed) != nullptr; }
 
   casty::sqlite::step_deadline passed{std::chrono::milliseconds(0)};
 };
