@@ -312,6 +312,7 @@ unit_tests = {
     'sharding/storage/journal_keeper.cpp',
     'sharding/storage/start_guard.cpp',
     'sharding/storage/deletion_gate.cpp',
+    'sharding/storage/event_deleter.cpp',
     'sharding/storage/name_owners.cpp',
     'sharding/storage/read_model.cpp',
     'sharding/storage/type_storage.cpp',

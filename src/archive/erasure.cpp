@@ -29,6 +29,9 @@ using cluster::erasure_order;
 
 constexpr duration erasure_attempt_timeout = duration::seconds(5);  // a failover may lose a call
 constexpr duration erasure_pause = duration::milliseconds(200);
+// A caller cannot know how long a history is. So the default timeout, and any longer one, begins
+// again whenever the deletion has advanced. A caller with a shorter one needs a prompt reply.
+constexpr duration renewed_timeout_min = duration::seconds(30);
 
 storage_layout erasable_layout(const part_client& client, const std::string& type) {
   const auto storage = sharding::find_storage(client.services().shards, type);
@@ -107,6 +110,14 @@ class eraser {
     }
   }
 
+  void note_progress(const std::string& obstacle) {
+    if (order_->timeout >= renewed_timeout_min &&
+        obstacle.starts_with(detail::erasure_task::records_left) &&
+        std::exchange(progress_, obstacle) != obstacle) {
+      retries_ = detail::retry_schedule({erasure_pause}, client_.now() + order_->timeout);
+    }
+  }
+
   // All attempts have one id, so that a repetition does not erase what the entity has stored since.
   task<bool> call_entity() {
     const std::uint64_t erasure_id = client_.random_id();
@@ -121,6 +132,7 @@ class eraser {
         co_return reply->has_existed;
       } else if (reply->failure == errc::would_block) {
         reason = "the entity is reset, and deletes its data later, because " + reply->reason;
+        note_progress(reply->reason);
       } else {
         throw error(reply->failure, reply->reason);
       }
@@ -178,6 +190,7 @@ class eraser {
   part_client client_;
   storage_layout layout_;
   detail::retry_schedule retries_;
+  std::string progress_;
 };
 
 task<behavior<erasure_order>> erase_and_stop(detail::cell* self, erasure_order order) {

@@ -35,13 +35,17 @@ std::set<std::string> remembered_in(archive_reader& file, const entity_row& list
   return ids;
 }
 
-// The events before an erasure are no gap.
+// The events before an erasure are no gap, also while some of them are left.
 bool has_gap(archive_reader& file, const entity_row& entity) {
   if (entity.range.deleted == 0) {
     return false;
   }
   const event_page page = file.load(entity, 0);
-  return page.events.empty() || !detail::is_erased_event(page.events.front());
+  if (page.events.empty() || detail::is_erased_event(page.events.front())) {
+    return page.events.empty();
+  }
+  const std::optional<stored_snapshot> snapshot = file.snapshot_of(entity.name);
+  return !snapshot || !detail::is_erased_event(snapshot->state);
 }
 
 std::string text_of(const import_source& source) {

@@ -76,8 +76,9 @@ entity. Put -- before an ID that begins with a dash.
            and stores nothing. Exits with 1 if the entity has never stored anything.
            The last call that has reached its time limit is listed as ended, with its failure.
   --erase  delete the events, snapshots and reminders of the entity, for good. Its next
-           message finds the initial state. Waits for up to 30 s, and can be repeated. Exits
-           with 1 if the entity has never stored anything, or if its data is not deleted yet.
+           message finds the initial state. Gives up after 30 s without progress, and can be
+           repeated. Exits with 1 if the entity has never stored anything, or if its data is not
+           deleted yet.
   --work   list the entity's reminders, open calls and outbox, and the deliveries to it that
            are held after crashes, up to 1,000 of each kind. This starts the entity. Keys are
            percent-encoded. TIME is the next attempt, or when a delivery was added.

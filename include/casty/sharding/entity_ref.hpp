@@ -164,7 +164,8 @@ class entity_ref {
   /// Like `command_context::erase`, and waits until the events and snapshots are deleted. Gives
   /// false if the entity has never stored anything. It survives a failover. After a timeout, whose
   /// text has the reason, an erasure that has begun finishes by itself. It fails with conflict
-  /// while the entity has an open call to the outside.
+  /// while the entity has an open call to the outside. A `deadline` of 30 s or more begins again
+  /// whenever the deletion of a long history has advanced.
   ///
   /// @throws  `casty::error` with bad_argument if `deadline` is not positive, and with
   ///          system_terminated.

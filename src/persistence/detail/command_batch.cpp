@@ -570,12 +570,7 @@ task<void> command_batch::finish_erasure() {
   if (!messages.records().can_finish_erasure()) {
     co_return;
   }
-  const bool may_delete = co_await messages.prepare_deletion();
-  if (!may_delete) {
-    co_return;
-  }
-  auto deleting = state_->delete_erased(messages.records().erased_at());
-  const bool is_deleted = co_await deleting;
+  const bool is_deleted = co_await state_->delete_erased();
   if (is_deleted) {
     messages.stage_end_of_erasure();
     co_await write_messages();

@@ -70,7 +70,7 @@ class command_batch {
   /// Writes an open batch, and then recovers if that is necessary.
   ///
   /// @param is_needed  See `entity_log::recover`.
-  [[nodiscard]] task<void> make_current(replay_demand is_needed = {});
+  [[nodiscard]] task<void> make_current(replay_demand is_needed = nullptr);
   /// Makes the entity write the batch, and then handle `command`.
   void write_before(envelope* command);
   /// The draft of the handler that is running. Most commands need none, so the first call makes it.
@@ -80,6 +80,7 @@ class command_batch {
 
   [[nodiscard]] task<void> save_snapshot();
   /// Deletes the data of an erased entity, unless its outbox, a projection or an export needs it.
+  /// A long history takes several calls.
   [[nodiscard]] task<void> finish_erasure();
 
  private:

@@ -19,6 +19,12 @@
 
 namespace casty::detail {
 
+namespace {
+
+constexpr std::string_view erasing_activity = "erasing the entity";
+
+}  // namespace
+
 entity_state::entity_state(entity_base& entity, cell* actor, const std::string& id,
                            const journal& named)
     : entity_(&entity), log_(actor, id, named) {}
@@ -94,6 +100,9 @@ task<void> entity_state::replay() {
     }
   }
   snapshots_.end_replay(begun);
+  if (messages_ != nullptr) {
+    messages_->note_snapshot(begun.newest);
+  }
   check_unversioned_history(*entity_, log_);
   early_snapshot_ = snapshots_.was_long_replay(*entity_, log_) ? early_snapshot::after_write
                                                                : early_snapshot::none;
@@ -328,22 +337,57 @@ task<void> entity_state::save_snapshot() {
 
 // Each step can be repeated, and does no harm if it arrives late. Deleting all snapshots could hit
 // those of the next life, so a snapshot without a state replaces the earlier ones.
-task<bool> entity_state::delete_erased(std::uint64_t erased_at) {
-  constexpr std::string_view activity = "erasing the entity";
-  if (!log_.is_frozen()) {
+task<void> entity_state::replace_erased_snapshots() {
+  const std::uint64_t erased_at = messages_->records().erased_at();
+  const bool may_delete = co_await messages_->prepare_deletion();
+  if (may_delete && !log_.is_frozen()) {
     result<journal_status> stored = co_await store_records_again();
-    (void)log_.checked(std::move(stored), activity);
+    (void)log_.checked(std::move(stored), erasing_activity);
+    if (!log_.is_frozen()) {
+      stored_snapshot blank{erased_at, erased_event()};
+      co_await log_.replace_snapshots(std::move(blank), erasing_activity);
+      messages_->note_snapshot(erased_at);
+    }
   }
-  if (!log_.is_frozen()) {
-    stored_snapshot blank{erased_at, erased_event()};
-    co_await log_.replace_snapshots(std::move(blank), activity);
+}
+
+// The journal is the only record of the progress, so any incarnation can continue.
+task<bool> entity_state::delete_erased() {
+  const bool begins = !messages_->is_deleting();
+  if (begins) {
+    co_await replace_erased_snapshots();
+    if (!messages_->is_deleting()) {
+      co_return false;
+    }
   }
+  entity_waker& waker = messages_->waker();
+  waker.delay_erasure({});
   if (log_.is_frozen()) {
     co_return false;
   }
-  auto deleting = log_.delete_now(erased_at - 1, activity);
-  co_await deleting;
-  co_return true;
+  const std::uint64_t last = messages_->records().erased_at() - 1;
+  // Without a storable state, no release loads the snapshot. A half of the events would be a gap.
+  if (entity_->codec() == nullptr) {
+    co_await log_.delete_now(last, erasing_activity);
+    co_return true;
+  }
+  deletion_range range = co_await log_.range_to(last, erasing_activity);
+  // The shard also gets the last batch of a long history, because many may end at the same time.
+  // Other actors await all their batches: nothing would wake one that has stopped.
+  const bool is_short = (begins ? range.size() : last) <= deletion_range::batch_max;
+  if (!is_short && range.size() != 0 && waker.shard() != nullptr) {
+    log_.delete_erased(last);
+    waker.delay_erasure(std::string(erasure_task::records_left) + std::to_string(range.size()));
+    co_return false;
+  }
+  while (!log_.is_frozen()) {
+    auto deleting = log_.delete_now(range.take_batch(), erasing_activity);
+    co_await deleting;
+    if (range.size() == 0) {
+      co_return true;
+    }
+  }
+  co_return false;
 }
 
 }  // namespace casty::detail

@@ -44,9 +44,10 @@ class entity_state {
     return messages_ == nullptr ? nullptr : messages_->running_draft();
   }
 
-  /// From the commit of an erasure until its data is deleted.
+  /// From the commit of an erasure until its subscriptions have ended, and its deletion begins.
   [[nodiscard]] bool is_erasing() const noexcept {
-    return messages_ != nullptr && messages_->records().erased_at() != 0;
+    return messages_ != nullptr && messages_->records().erased_at() != 0 &&
+           !messages_->is_deleting();
   }
 
   /// If not, the entity recovers before its next command.
@@ -97,8 +98,9 @@ class entity_state {
   }
   /// If saving fails, the entity continues: all its events are in the journal.
   [[nodiscard]] task<void> save_snapshot();
-  /// Deletes the events and snapshots from before an erasure. False if an export prevents that.
-  [[nodiscard]] task<bool> delete_erased(std::uint64_t erased_at);
+  /// Deletes the events and snapshots from before the open erasure. False if that must wait, or
+  /// has only begun. The waker then has the reason, and brings the entity back.
+  [[nodiscard]] task<bool> delete_erased();
 
  private:
   // Makes the next start short. It follows a write, so an entity can be read while writes fail.
@@ -116,6 +118,7 @@ class entity_state {
   [[nodiscard]] bool replay_of_user(const stored_value& event, std::uint64_t sequence);
   void erase(std::uint64_t sequence);
   [[nodiscard]] task<journal_status> store_records_again();
+  [[nodiscard]] task<void> replace_erased_snapshots();
 
   entity_base* entity_;
   entity_log log_;

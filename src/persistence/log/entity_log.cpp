@@ -1,5 +1,7 @@
 #include "persistence/log/entity_log.hpp"
 
+#include <optional>
+
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/events.hpp"
 #include "casty/runtime/context.hpp"
@@ -244,6 +246,20 @@ pending<snapshot_result> entity_log::load_note(std::string_view prefix) const {
 
 void entity_log::save_note(std::string_view prefix, stored_snapshot note) const {
   store()->save_snapshot(std::string(prefix) + *id_, std::move(note), 1, ignored);
+}
+
+task<deletion_range> entity_log::range_to(std::uint64_t sequence, std::string_view activity) const {
+  std::optional<deletion_range> range = deletion_range::without_load(sequence);
+  if (!range) {
+    auto loading = load_oldest().outcome();
+    result<event_page> reply = co_await loading;
+    end_timed(actor_, reply);
+    range = reply ? deletion_range::after_load(*reply, sequence) : std::nullopt;
+    if (!range) {
+      (void)checked(std::move(reply), activity);  // throws
+    }
+  }
+  co_return range.value();
 }
 
 task<void> entity_log::delete_now(std::uint64_t sequence, std::string_view activity) const {

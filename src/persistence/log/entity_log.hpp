@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "casty/persistence/detail/journal_client.hpp"
+#include "persistence/log/deletion_range.hpp"
 #include "persistence/log/log_place.hpp"
 #include "persistence/log/replay_turn.hpp"
 #include "persistence/log/storage_waits.hpp"
@@ -73,7 +74,8 @@ class entity_log {
   ///
   /// @param is_needed  If it cancels the replay, the log stays closed.
   [[nodiscard]] task<void> recover(std::function<task<void>()> replay,
-                                   std::function<void()> recovered, replay_demand is_needed = {});
+                                   std::function<void()> recovered,
+                                   replay_demand is_needed = nullptr);
   /// The state does not match the journal any more.
   void close() noexcept { phase_ = phase::closed; }
 
@@ -128,6 +130,11 @@ class entity_log {
   void save_note(std::string_view prefix, stored_snapshot note) const;
   /// Does not wait for the journal. An export or a projection may postpone the deletion.
   void delete_events(std::uint64_t sequence) const { place_->delete_events(*this, sequence); }
+  /// The same without a wait for projections. It may be lost, so repeat it while records are left.
+  void delete_erased(std::uint64_t sequence) const { place_->delete_erased(*this, sequence); }
+  /// The records up to `sequence` that the journal may still have.
+  [[nodiscard]] task<deletion_range> range_to(std::uint64_t sequence,
+                                              std::string_view activity) const;
   // These three calls ignore exports, and count in no metric.
   [[nodiscard]] task<void> delete_now(std::uint64_t sequence, std::string_view activity) const;
   [[nodiscard]] task<void> replace_snapshots(stored_snapshot snapshot,

@@ -86,6 +86,9 @@ class log_place {
                                                           std::string_view mark) const;
   virtual void skip_to(const entity_log& log, std::uint64_t sequence,
                        reply_to<journal_status>&& done) const;
+  virtual void delete_erased(const entity_log& log, std::uint64_t sequence) const {
+    delete_events(log, sequence);
+  }
 
  private:
   const std::atomic<std::uint64_t>* epoch_;

@@ -95,6 +95,12 @@ class entity_messages {
   /// Whether the shard allows the deletion of an erased entity now. Otherwise the waker has the
   /// reason, and brings the entity back later.
   [[nodiscard]] task<bool> prepare_deletion();
+  /// The newest snapshot in the journal has this sequence number.
+  void note_snapshot(std::uint64_t sequence) noexcept { state_.snapshot = sequence; }
+  /// Whether the open erasure has saved its snapshot. Then only its events are left to delete.
+  [[nodiscard]] bool is_deleting() const noexcept {
+    return state_.snapshot != 0 && state_.snapshot == state_.records.erased_at();
+  }
 
   // A snapshot.
   [[nodiscard]] bool allows_snapshot(std::uint64_t new_events) const noexcept;
@@ -117,6 +123,7 @@ class entity_messages {
     wake_ticket ticket;
     std::uint64_t recovered_index = 0;  // of the deliveries
     std::uint64_t blank_until = 0;      // a sequence number: see `messages_record::is_blank`
+    std::uint64_t snapshot = 0;         // of the recovery, or of an erasure
   };
 
   [[nodiscard]] bool needs_ticket() const noexcept;

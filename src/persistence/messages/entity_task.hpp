@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -26,6 +27,10 @@ struct receipt_task {
 };
 
 struct erasure_task {
+  /// While a long history is being deleted, the reason of would_block is this text and a number.
+  /// The caller, which may be on another node, recognizes progress by it.
+  static constexpr std::string_view records_left = "its history is long; records left: ";
+
   std::uint64_t id = 0;     // random; an erasure with the same id only waits for the first
   std::string origin = {};  // the address of the caller, which each shard actor looks up itself
 };

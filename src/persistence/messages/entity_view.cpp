@@ -40,6 +40,7 @@ task<void> entity_view::add_state_and_events(entity_state& state, work_listing& 
   }
   std::deque<std::pair<std::uint64_t, stored_value>> events;
   std::uint64_t previous = is_whole_ ? 0 : to.records - std::min(to.records, searched_records_max);
+  previous = std::max(previous, state.messages().records().erased_at());
   while (previous < to.records) {
     auto loading = log.load_after(previous).outcome();
     const result<event_page> reply = co_await loading;

@@ -71,6 +71,19 @@ void message_records::add(const received_mark& mark) {
   last = std::max(last, mark.number);
 }
 
+// A caller repeats its request until the data is deleted. If only the last id counted, two callers
+// would erase the entity again with each repetition.
+void message_records::set_erasure_id(std::uint64_t id) {
+  constexpr std::size_t overtaken_erasures_max = 64;
+  if (erased_at_ != 0 && erasure_id_ != 0) {
+    if (overtaken_erasures_.size() == overtaken_erasures_max) {
+      overtaken_erasures_.erase(overtaken_erasures_.begin());
+    }
+    overtaken_erasures_.push_back(erasure_id_);
+  }
+  erasure_id_ = id;
+}
+
 void message_records::check_sums() const noexcept {
   CASTY_CHECK(attempts_.size() == lanes_.size(), "each lane has one next attempt");
   CASTY_CHECK(bytes_ == 0 || !reminders_.empty() || !deliveries_.empty(),
@@ -99,7 +112,9 @@ void message_records::apply(const messages_record& record) {
   for (const received_mark& each : record.marks) {
     add(each);
   }
-  erasure_id_ = record.erasure_id == 0 ? erasure_id_ : record.erasure_id;
+  if (record.erasure_id != 0 && record.erasure_id != erasure_id_) {
+    set_erasure_id(record.erasure_id);
+  }
   erased_at_ = record.ends_erasure ? 0 : erased_at_;
   check_sums();
 }

@@ -73,6 +73,11 @@ class message_records {
     return erased_at_ != 0 && !needs_erased_events();
   }
   [[nodiscard]] std::uint64_t erasure_id() const noexcept { return erasure_id_; }
+  /// Whether the entity has committed the erasure with this id. Only the last id outlasts a
+  /// snapshot.
+  [[nodiscard]] bool has_erasure(std::uint64_t id) const noexcept {
+    return id == erasure_id_ || std::ranges::count(overtaken_erasures_, id) != 0;
+  }
 
  private:
   struct marks_of_list {
@@ -91,6 +96,7 @@ class message_records {
   void add(const stored_delivery& delivery);
   void remove_delivery(std::uint64_t index, wall_ms now);
   void add(const received_mark& mark);
+  void set_erasure_id(std::uint64_t id);
   void check_sums() const noexcept;
 
   reminder_table reminders_;
@@ -104,6 +110,7 @@ class message_records {
   std::uint64_t erased_at_ = 0;
   std::uint64_t last_erased_index_ = 0;
   std::uint64_t erasure_id_ = 0;
+  std::vector<std::uint64_t> overtaken_erasures_;  // their callers may still be waiting
 };
 
 }  // namespace casty::detail

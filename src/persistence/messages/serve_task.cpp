@@ -30,7 +30,7 @@ task<void> take_erasure(entity_state& state, command_batch& batch, const open_ta
     messages.waker().erased();
     co_return;
   }
-  if (records.erasure_id() != erasure.id) {
+  if (!records.has_erasure(erasure.id)) {
     command_draft draft = messages.new_draft();
     draft.erase(erasure.id);
     try {

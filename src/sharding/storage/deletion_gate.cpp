@@ -12,6 +12,7 @@
 
 #include "cluster/services/entity_erasure.hpp"
 #include "core/retry_schedule.hpp"
+#include "persistence/log/deletion_range.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/system/own_actors.hpp"
 #include "sharding/storage/projection_marks.hpp"
@@ -241,10 +242,11 @@ class deletion_gate {
     passed_batch_ = passed->number;
     const std::map<std::string, deletion> deletions = std::move(passed->deletions);
     passed.reset();
+    std::uint64_t allowance = detail::deletion_range::batch_max;
     for (const auto& [entity, each] : deletions) {
       const token_ptr token = each.token.lock();
       if (token != nullptr && !token->is_retired && token->epoch == each.epoch) {
-        access_of(*token).delete_unless_frozen(entity, each.sequence);
+        access_of(*token).delete_unless_frozen(entity, each.sequence, allowance);
       }
     }
   }

@@ -17,7 +17,7 @@ struct event_gap {
   std::uint64_t last;  // the sequence number of the last deleted event
 };
 
-/// The events before an erasure are no gap.
+/// The events before an erasure are no gap, unless some of them are still left.
 ///
 /// @cost  One load for each entity.
 class gap_search {

@@ -117,6 +117,10 @@ void limited_place::delete_events(const entity_log& log, std::uint64_t sequence)
   access_->delete_events(store(log), log.id(), sequence);
 }
 
+void limited_place::delete_erased(const entity_log& log, std::uint64_t sequence) const {
+  access_->delete_in_batches(store(log), log.id(), sequence, deletion_cause::erasure);
+}
+
 // A descendant may have no strategy for a failed write. Its entity starts anew in the open shard.
 void limited_place::call_failed(const entity_log& log, const error& /*failure*/) const {
   if (access_->has(storage_limit::closed)) {

@@ -34,6 +34,7 @@ class limited_place : public detail::log_place {
   void append_ended(result<journal_status>& reply) const final;
   void take_name(const detail::entity_log& log) const final;
   void delete_events(const detail::entity_log& log, std::uint64_t sequence) const final;
+  void delete_erased(const detail::entity_log& log, std::uint64_t sequence) const final;
   void call_failed(const detail::entity_log& log, const error& failure) const override;
   [[nodiscard]] bool is_frozen() const noexcept final;
   [[nodiscard]] const detail::wake_host* wakes() const noexcept final;

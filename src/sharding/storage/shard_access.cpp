@@ -1,6 +1,9 @@
 #include "sharding/storage/shard_access.hpp"
 
+#include <algorithm>
+
 #include "core/check.hpp"
+#include "persistence/log/deletion_range.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/state/worker.hpp"
 #include "sharding/shard_runner.hpp"
@@ -9,6 +12,17 @@
 #include "sharding/storage/type_projections.hpp"
 
 namespace casty::sharding {
+
+namespace {
+
+// No release can recover a data shard unless its oldest event begins a checkpoint, so its deletion
+// is never divided. Its size depends on the live data, and not on the age of the shard.
+bool is_single_call(const storage_layout& layout, std::uint64_t sequence,
+                    std::uint64_t allowance) noexcept {
+  return layout.is_data || sequence <= allowance;
+}
+
+}  // namespace
 
 shard_access::shard_access(std::shared_ptr<type_storage> type, std::uint32_t shard,
                            const token_ptr& token, const detail::actor_handle& shard_actor)
@@ -110,8 +124,9 @@ void shard_access::apply(const part_status& status) const {
   const auto deletions =
       is_frozen ? decltype(postponed_deletions_)() : std::exchange(postponed_deletions_, {});
   end_waits();  // first, because a journal may throw
+  std::uint64_t allowance = detail::deletion_range::batch_max;
   for (const auto& [entity, sequence] : deletions) {
-    (*store())->delete_to(entity, sequence, ignored);
+    begin_deletion(entity, sequence, allowance);
   }
 }
 
@@ -163,23 +178,55 @@ void shard_access::write_ended() const {
 
 void shard_access::delete_events(const journal& target, const std::string& entity,
                                  std::uint64_t sequence) const {
+  std::uint64_t allowance = detail::deletion_range::batch_max;
   if (!store_ || &*target != &**store_) {
-    target->delete_to(entity, sequence, ignored);
+    if (is_single_call(type_->layout(), sequence, allowance)) {
+      target->delete_to(entity, sequence, ignored);
+    } else {
+      delete_in_batches(target, entity, sequence, deletion_cause::snapshot);
+    }
   } else if (parse_own_name(entity)) {
-    delete_unless_frozen(entity, sequence);
+    delete_unless_frozen(entity, sequence, allowance);
   } else if (const auto gate = type_->deletion_gate(part())) {
     const detail::trace_switch untraced;
     gate->tell(deletion_request{shared_token_, epoch(), entity, sequence});
   }
 }
 
-void shard_access::delete_unless_frozen(const std::string& entity, std::uint64_t sequence) const {
+void shard_access::delete_unless_frozen(const std::string& entity, std::uint64_t sequence,
+                                        std::uint64_t& allowance) const {
   const std::lock_guard lock(mutex_);
   if (has(storage_limit::frozen)) {
     postponed_deletions_[entity] = sequence;
   } else if (store_) {
-    (*store_)->delete_to(entity, sequence, ignored);
+    begin_deletion(entity, sequence, allowance);
   }
+}
+
+void shard_access::begin_deletion(const std::string& entity, std::uint64_t sequence,
+                                  std::uint64_t& allowance) const {
+  if (is_single_call(type_->layout(), sequence, allowance)) {
+    allowance -= std::min(allowance, sequence);
+    (*store())->delete_to(entity, sequence, ignored);
+  } else {
+    delete_in_batches(*store(), entity, sequence, deletion_cause::snapshot);
+  }
+}
+
+void shard_access::delete_in_batches(const journal& target, const std::string& entity,
+                                     std::uint64_t sequence, deletion_cause cause) const {
+  const bool is_in_store = store_ && &*target == &**store_;
+  type_->delete_in_batches({shared_token_, shard_, epoch(), entity, sequence, cause,
+                            is_in_store ? std::nullopt : std::optional(target)});
+}
+
+bool shard_access::unless_frozen(const std::function<void()>& call) const {
+  const std::lock_guard lock(mutex_);
+  if (has(storage_limit::frozen)) {
+    return false;
+  }
+  call();
+  return true;
 }
 
 void shard_access::entity_stops(const detail::actor_handle& entity, detail::entity_end reason,

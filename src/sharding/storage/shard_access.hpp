@@ -17,6 +17,7 @@
 #include "persistence/admission.hpp"
 #include "persistence/log/storage_waits.hpp"
 #include "persistence/storage_host.hpp"
+#include "sharding/storage/event_deleter.hpp"
 #include "sharding/storage/log_places.hpp"
 #include "sharding/storage/type_storage.hpp"
 #include "sharding/wake/shard_wakes.hpp"
@@ -87,12 +88,21 @@ class shard_access final : public detail::storage_host {
   void after_hold(std::function<void()> write) const;
   /// Ends `storage_limit::watched`. The write may have failed.
   void write_ended() const;
-  /// Calls `delete_to` when the projections have handled the events, and the shard is not frozen,
+  /// Deletes the events when the projections have handled them, and the shard is not frozen,
   /// unless the shard moves before.
   void delete_events(const journal& target, const std::string& entity,
                      std::uint64_t sequence) const;
   /// The same for the `store`, without a wait for projections.
-  void delete_unless_frozen(const std::string& entity, std::uint64_t sequence) const;
+  ///
+  /// @param allowance  The records that the caller may still delete without awaiting them. It is
+  ///                   reduced. A deletion that may be larger goes to the event deleter.
+  void delete_unless_frozen(const std::string& entity, std::uint64_t sequence,
+                            std::uint64_t& allowance) const;
+  /// Passes a deletion to the event deleter.
+  void delete_in_batches(const journal& target, const std::string& entity, std::uint64_t sequence,
+                         deletion_cause cause) const;
+  /// Runs `call`, and returns true, unless the shard is frozen. No export begins during the call.
+  [[nodiscard]] bool unless_frozen(const std::function<void()>& call) const;
   [[nodiscard]] const type_storage& type() const noexcept { return *type_; }
 
   // entity_host
@@ -119,6 +129,9 @@ class shard_access final : public detail::storage_host {
   }
   /// Ends the waits whose limits have ended. Call it with the mutex.
   void end_waits() const;
+  /// The rest of `delete_unless_frozen`. Call it with the mutex.
+  void begin_deletion(const std::string& entity, std::uint64_t sequence,
+                      std::uint64_t& allowance) const;
 
   std::shared_ptr<type_storage> type_;
   cluster::node_shards* shards_;

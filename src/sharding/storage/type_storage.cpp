@@ -6,7 +6,9 @@
 #include "core/reject_if.hpp"
 #include "persistence/streams/stream_store.hpp"
 #include "runtime/services/system_services.hpp"
+#include "runtime/state/trace_context.hpp"
 #include "sharding/storage/deletion_gate.hpp"
+#include "sharding/storage/event_deleter.hpp"
 #include "sharding/storage/part_server.hpp"
 #include "sharding/storage/shard_access.hpp"
 #include "sharding/storage/status_reader.hpp"
@@ -187,6 +189,19 @@ std::optional<actor_ref<deletion_requests>> type_storage::deletion_gate(std::uin
     }
   }
   return detail::ref_access::make<deletion_requests>(gate);
+}
+
+void type_storage::delete_in_batches(deletion_order&& order) {
+  const detail::trace_switch untraced;
+  const std::lock_guard lock(mutex_);
+  if (deleter_.actor == nullptr) {
+    try {
+      deleter_ = spawn_event_deleter(shared_from_this());
+    } catch (const error&) {
+      return;  // the node terminates
+    }
+  }
+  detail::ref_access::make<deletion_order>(deleter_).tell(std::move(order));
 }
 
 void type_storage::adopt(std::uint32_t shard, const std::shared_ptr<detail::shard_token>& token,

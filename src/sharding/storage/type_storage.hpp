@@ -21,6 +21,7 @@
 namespace casty::sharding {
 
 class type_projections;
+struct deletion_order;
 struct deletion_requests;
 
 using token_ptr = std::shared_ptr<const detail::shard_token>;
@@ -98,6 +99,8 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   [[nodiscard]] std::set<std::string> running_projections() const;
   /// Spawns the actor at the first call for a part. Empty if the node terminates.
   [[nodiscard]] std::optional<actor_ref<deletion_requests>> deletion_gate(std::uint32_t part);
+  /// See event_deleter.hpp. Spawns that actor at the first call.
+  void delete_in_batches(deletion_order&& order);
 
   /// Gives a new token its `shard_access`.
   void adopt(std::uint32_t shard, const std::shared_ptr<detail::shard_token>& token,
@@ -134,6 +137,7 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   std::vector<std::weak_ptr<const detail::shard_token>> tokens_;
   std::set<std::string> projections_;
   std::map<std::uint32_t, detail::actor_handle> deletion_gates_;  // by part
+  detail::actor_handle deleter_;
 };
 
 /// Null if this node does not use the type.
