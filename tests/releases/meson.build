@@ -155,6 +155,20 @@ if has_postgres_server
     is_parallel: false,
     timeout: 3600,  # the first run builds release 0.4
   )
+  test(
+    'interrupted_erasure',
+    python,
+    args: [
+      files('interrupted_erasure.py'),
+      casty_tool,
+      executable('erasing_node', 'erasing_node.cpp', kwargs: release_options),
+      find_program('meson').full_path(),
+      cpp.cmd_array(),
+    ],
+    suite: 'previous',
+    is_parallel: false,
+    timeout: 3600,  # the first run builds release 0.5
+  )
 endif
 
 if has_postgres_server and is_variable('ledger')
