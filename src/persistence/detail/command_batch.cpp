@@ -314,7 +314,7 @@ task<bool> command_batch::prepare_handler(const ask_state* ask, bool is_stored) 
   const auto check_caller = [&](replay_moment moment) {
     if (ask != nullptr) {
       is_wanted = moment == replay_moment::hand_off
-                      ? !return_requests(actor())
+                      ? !leave_to_next_owner(actor())
                       : !fencing_token_of(actor())->host->skips(ask, actor());
     }
     return is_wanted;
