@@ -1,5 +1,7 @@
 #include "persistence/log/replay_turn.hpp"
 
+#include <utility>
+
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/detail/entity_base.hpp"
 #include "persistence/messages/wake_host.hpp"
@@ -13,6 +15,8 @@ namespace {
 
 // More than a start from a default snapshot usually has.
 constexpr std::uint64_t ordinary_replay_records_max = 256;
+// The default of `wait_max`, beyond which attempts are refused during any recovery.
+constexpr duration tolerable_replay_time = duration::seconds(2);
 constexpr duration long_replay_turn = duration::seconds(1);
 
 // A closing shard would refuse stored work after the replay anyway. A lost receipt makes its entity
@@ -57,6 +61,8 @@ task<bool> replay_turn::continue_with(std::uint64_t remaining_records) {
   if (!is_long()) {
     lane_ = lane::throttled;
     ++places_->meter->long_replays;
+    long_since_ = system_of(actor_)->now();
+    long_records_ = remaining_records;
     co_await queue_as_long();
     if (place_.was_queued() && !is_needed(replay_moment::after_wait)) {
       co_return false;
@@ -66,13 +72,16 @@ task<bool> replay_turn::continue_with(std::uint64_t remaining_records) {
     lane_ = lane::throttled;
     co_await queue_as_long();
   }
-  if (!is_shard_closing() || lane_ == lane::before_hand_off) {
+  if (!is_shard_closing()) {
     co_return true;
   }
-  if (!is_needed(replay_moment::hand_off)) {
+  // A retry may arrive behind later messages, so a quick replay rather delays the hand-off.
+  if (is_slow(remaining_records) && !is_needed(replay_moment::hand_off)) {
     co_return false;
   }
-  lane_ = lane::before_hand_off;
+  if (std::exchange(lane_, lane::before_hand_off) == lane::before_hand_off) {
+    co_return true;
+  }
   place_ = {};
   co_return co_await begin();
 }
@@ -87,6 +96,14 @@ task<void> replay_turn::queue_as_long() {
   (void)co_await queuing;
   place_ = queuing.take();
   turn_ends_at_ = system_of(actor_)->now() + long_replay_turn;
+}
+
+bool replay_turn::is_slow(std::uint64_t remaining_records) const noexcept {
+  const auto spent_ns = static_cast<double>((system_of(actor_)->now() - long_since_).count());
+  const double done_share =
+      1 - (static_cast<double>(remaining_records) / static_cast<double>(long_records_));
+  const double expected_ns = done_share > 0 ? spent_ns / done_share : spent_ns;
+  return expected_ns > static_cast<double>(tolerable_replay_time.count());
 }
 
 bool replay_turn::is_shard_closing() const noexcept {

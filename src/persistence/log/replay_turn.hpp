@@ -52,6 +52,8 @@ class replay_turn {
   enum class lane : std::uint8_t { ordinary, throttled, before_hand_off };
 
   [[nodiscard]] task<void> queue_as_long();
+  /// By its progress so far, including the waits for a place.
+  [[nodiscard]] bool is_slow(std::uint64_t remaining_records) const noexcept;
   [[nodiscard]] bool is_shard_closing() const noexcept;
   [[nodiscard]] bool is_needed(replay_moment moment) const;
 
@@ -60,6 +62,8 @@ class replay_turn {
   const replay_demand* is_needed_;
   place_pool::place place_;
   duration turn_ends_at_;
+  duration long_since_;
+  std::uint64_t long_records_ = 0;  // that remained at that time
   lane lane_ = lane::ordinary;
 };
 

@@ -305,4 +305,21 @@ TEST_CASE("persistence/log/replay_turn: replays end after a crash, with keys and
   });
 }
 
+TEST_CASE("persistence/log/replay_turn: a hand-off lets a quick replay finish") {
+  for (unsigned leaving = 0; leaving < 3; ++leaving) {
+    old_tills o;
+    o.run([&](simulation::cluster& c) {
+      o.read_old(1, 700);
+      c.run_for(200ms);
+      REQUIRE(o.cents.empty());
+
+      c[leaving].stop();
+      c.run_for(5s);
+
+      CHECK(o.replies_with(700) == 1);
+      CHECK(o.t.world.applied_events == 700);
+    });
+  }
+}
+
 }  // namespace replay_turn_test
