@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 
+#include "runtime/services/key_memory.hpp"
 #include "runtime/state/own_messages.hpp"
 
 namespace casty::observe {
@@ -260,6 +261,13 @@ void add_entity_findings(std::vector<finding>& to, const detail::entity_meter& m
   if (meter.late > 0) {
     to.push_back({"late_work", "Reminders or deliveries of '" + meter.type + "' are late."});
   }
+  if (const std::int64_t replays = meter.long_replays; replays > 0) {
+    to.push_back({"long_replays",
+                  "Entities of '" + meter.type + "' replay long histories, and their requests " +
+                      "wait: " + std::to_string(replays) +
+                      " now. If each deployment causes this, set replay_version.",
+                  false});
+  }
   const auto ranking = meter.busiest.read(now);
   if (meter.is_singleton || ranking.items.empty()) {
     return;
@@ -273,6 +281,27 @@ void add_entity_findings(std::vector<finding>& to, const detail::entity_meter& m
                       std::to_string(std::lround(static_cast<double>(messages) / ranking.seconds)) +
                       " a second.",
                   false});
+  }
+}
+
+void add_key_memory(std::vector<finding>& to, const detail::system_measures& measures) {
+  const auto mebibytes = [](std::int64_t bytes) { return std::to_string(bytes >> 20U) + " MiB"; };
+  if (const detail::key_memory used = detail::key_memory_of(measures); used.is_large()) {
+    to.push_back({"key_memory", "Idempotency keys take " + mebibytes(used.bytes) + " of the " +
+                                    mebibytes(detail::memory_limit()) + " of this node, and '" +
+                                    used.largest_type +
+                                    "' has the most. Lower its keep_keys_for, or add memory or "
+                                    "nodes."});
+  }
+}
+
+void add_stale_snapshots(std::vector<finding>& to, const detail::hosted_meter& type) {
+  if (type.stale_snapshots != 0) {
+    to.push_back({"stale_snapshots",
+                  "Snapshots of '" + type.type +
+                      "' do not match their events, so entities may have wrong states. If an event "
+                      "handler or a setting that it reads has changed, give the type a new "
+                      "replay_version."});
   }
 }
 
@@ -356,7 +385,9 @@ std::vector<finding> finder::findings_of(detail::worker_pool& system, const acto
   }
   for (const auto& each : living(system.measures.hosted_types)) {
     add_old_calls(found, *each);
+    add_stale_snapshots(found, *each);
   }
+  add_key_memory(found, system.measures);
   for (const auto& each : living(system.measures.sources)) {
     if (auto* const source = dynamic_cast<finding_source*>(each.get())) {
       source->add_findings(found);

@@ -42,6 +42,9 @@ FAULTS = {
     "DeliveriesPileUp": ("warning", "deliveries_open" + TYPE, 1000, 1001),
     "PoisonMessages": ("warning", "poison_messages" + TYPE, 0, 1),
     "WakeListFails": ("critical", "wake_lists_failing" + TYPE, 0, 1),
+    "KeysFillMemory": ("warning", "idempotency_key_bytes" + TYPE, 149, 150),
+    "SnapshotsAreStale": ("critical", "stale_snapshots" + TYPE, 0, 1),
+    "ReplaysTakeLong": ("warning", "long_replays" + TYPE, 0, 1),
     "CallIsOld": ("warning", "call_oldest_seconds" + CALL, 300, 301),
     "CallsUnanswered": ("warning", "calls_unanswered_total" + CALL, 0, 1),
     "DataOperationsPileUp": ("warning", 'data_operations_open{data="d"}', 50_000, 50_001),
@@ -55,6 +58,8 @@ MEMBER = {
     f'journal_seconds_bucket{{{PERSIST},le="4.2"}}': 1000,
     f'journal_seconds_bucket{{{PERSIST},le="+Inf"}}': 1000,
     "replication_copies_wanted" + TYPE: 3,
+    'idempotency_key_bytes{entity_type="orders"}': 100,
+    "memory_limit_bytes{}": 1000,
 }
 NODE_DOWN = {"NodeDown": "warning"}
 ALL_DOWN = {"AllNodesDown": "critical"}

@@ -219,6 +219,30 @@ groups:
         annotations:
           summary: "A wake list of {{ $labels.entity_type }} cannot be read or written, so reminders and deliveries wait."
 
+      - alert: CastyKeysFillMemory
+        expr: >-
+          sum without (entity_type) (casty_idempotency_key_bytes) >= 0.25 * casty_memory_limit_bytes
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Idempotency keys take over a quarter of the memory of {{ $labels.instance }}. Lower keep_keys_for, or add memory or nodes."
+
+      - alert: CastySnapshotsAreStale
+        expr: >-
+          casty_stale_snapshots > 0
+        for: 0m
+        labels: {severity: critical}
+        annotations:
+          summary: "Snapshots of {{ $labels.entity_type }} do not match their events. After a change of its event handlers, set a new replay_version."
+
+      - alert: CastyReplaysTakeLong
+        expr: >-
+          casty_long_replays > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Requests to {{ $labels.entity_type }} have waited for long replays for 10 minutes. Check its replay_version and its snapshots."
+
       - alert: CastyCallIsOld
         expr: >-
           casty_call_oldest_seconds > 300

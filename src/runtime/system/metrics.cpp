@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "runtime/actor/journal_times.hpp"
+#include "runtime/services/key_memory.hpp"
 #include "runtime/services/overload_cause.hpp"
 #include "runtime/system/engine.hpp"
 
@@ -17,6 +18,10 @@ namespace {
 using detail::message_label;
 using detail::metric_list;
 using worker_list = std::vector<detail::worker*>;
+
+// A gauge, because a node finds them at its start, and a rate would miss those before a scrape.
+constexpr detail::metric_info stale_snapshots_metric{
+    "stale_snapshots", "Sampled snapshots that did not match their events."};
 
 double seconds_of(std::uint64_t nanoseconds) { return static_cast<double>(nanoseconds) / 1e9; }
 
@@ -171,6 +176,16 @@ void add_entity_metrics(metric_list& to, const detail::system_measures& measures
            each->poison_messages);
     to.add({"wake_lists_failing", "Shards that cannot read or write their wake list."}, labels,
            each->failing_lists);
+    to.add({"idempotency_keys", "Idempotency keys of the running entities."}, labels, each->keys);
+    to.add({"idempotency_key_bytes", "Memory of these keys and their replies."}, labels,
+           each->key_bytes);
+    to.add({"long_replays", "Entities that replay a long history, or wait for their turn."}, labels,
+           each->long_replays);
+    to.add(stale_snapshots_metric, labels, 0);  // only hosted types can have any
+  }
+  if (count != 0) {
+    to.add({"memory_limit_bytes", "The memory of the machine, or the limit of the cgroup."}, {},
+           detail::memory_limit());
   }
 }
 
@@ -180,6 +195,7 @@ void add_hosted_metrics(metric_list& to, const detail::system_measures& measures
     const std::string type = ++count <= detail::entity_type_labels_max ? each->type : "other";
     to.add({"commands_failed_total", "Commands of hosted entities whose handler has thrown."},
            {{"entity_type", type}}, each->failed_commands);
+    to.add(stale_snapshots_metric, {{"entity_type", type}}, each->stale_snapshots);
     for (const detail::call_meter& call : each->calls) {
       const metric_labels labels{{"entity_type", type}, {"call", call.name}};
       to.add({"calls_open", "Calls to the outside that wait for a reply."}, labels, call.open);
