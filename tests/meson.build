@@ -150,6 +150,7 @@ unit_tests = {
     'runtime/turns.cpp',
     'runtime/memory/aligned_mmap.cpp',
     'runtime/memory/brief_wait.cpp',
+    'runtime/services/control_groups.cpp',
     'runtime/services/processor_count.cpp',
   ],
   'examples': [
@@ -347,6 +348,9 @@ unit_tests = {
   'entities': [
     'persistence/calls.cpp',
     'persistence/detail/key_records.cpp',
+    'persistence/detail/key_table.cpp',
+    'observe/findings_history.cpp',
+    'sharding/wake/wake_entries.cpp',
     'persistence/entities/call_notes.cpp',
     'persistence/entities/call_queue.cpp',
     'persistence/entities/call_runner.cpp',

@@ -50,11 +50,15 @@ BUGS = {
     "a key belongs to the session of its sender": [
         ("find({key.high, key.low})",
          "find({key.high + (BUG ? request.id().sender : 0), key.low})"),
-        ("key(request.key().high,", "key(request.key().high + (BUG ? request.id().sender : 0),"),
+        ("key{request.key().high,", "key{request.key().high + (BUG ? request.id().sender : 0),"),
     ],
     "keys are dropped at the limit": [
         ("    if (used.keys < limits.keys_max &&",
-         "    if (BUG && size() >= limits.keys_max) { drop_before(order_.front().first + 1); }\n"
+         "    if (BUG && size() >= limits.keys_max) {\n"
+         "      wall_ms oldest = never_due;\n"
+         "      table_.for_each([&](const auto& at) { oldest = std::min(oldest, at.time); });\n"
+         "      drop_before(oldest + 1);\n"
+         "    }\n"
          "    if (used.keys < limits.keys_max &&"),
     ],
     "a reply is sent only once": [

@@ -169,16 +169,23 @@ const message_limits& entity_state::limits() const noexcept {
 
 key_records& entity_state::live_keys() {
   if (keys_ == nullptr) {
-    keys_ = std::make_unique<key_records>();
+    keys_ = std::make_unique<key_records>(log_.actor());
   }
   keys_->drop_before(whole_ms(wall_time_of(log_.actor())) - whole_ms(limits().keep_keys_for));
   return *keys_;
+}
+
+void entity_state::drop_expired_keys() {
+  if (keys_ != nullptr) [[unlikely]] {
+    (void)live_keys();
+  }
 }
 
 bool entity_state::settle(const request_scope& request, const void* message, key_budget budget) {
   if (request.has_key()) {
     return live_keys().settle(request, message, budget, limits());
   }
+  drop_expired_keys();
   return requests_.settle(request, message, *fencing_token_of(log_.actor()),
                           log_.admitted().floors);
 }
@@ -273,6 +280,7 @@ void entity_state::committed() {
     }
     messages_->committed();
   }
+  drop_expired_keys();
   if (watchers_ != nullptr) [[unlikely]] {
     const duration now = system_of(log_.actor())->now();
     watchers_->notify(now);

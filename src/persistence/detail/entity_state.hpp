@@ -112,6 +112,8 @@ class entity_state {
   void drop_shared_replies() noexcept;
   /// Most entities never get a key, so the first call creates the object. Old keys are dropped.
   [[nodiscard]] key_records& live_keys();
+  /// Frees their memory, even if no further request has a key.
+  void drop_expired_keys();
   [[nodiscard]] const message_limits& limits() const noexcept;
   [[nodiscard]] task<void> replay();
   [[nodiscard]] bool apply(const stored_value& event, std::uint64_t sequence);

@@ -1,10 +1,15 @@
 #include "persistence/detail/key_records.hpp"
 
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
-#include "core/check.hpp"
+#include "persistence/log/storage_waits.hpp"
+#include "persistence/storage_host.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
+#include "runtime/services/key_memory.hpp"
+#include "runtime/services/system_services.hpp"
 #include "wire/fixed_name.hpp"
 
 namespace casty::detail {
@@ -29,6 +34,7 @@ struct keys_record {
 
 namespace {
 
+// Toward `bytes_max`. It is the same in all releases, whatever a key takes in memory.
 constexpr std::size_t key_overhead_bytes = 128;
 constexpr std::size_t keys_record_bytes = std::size_t{1} << 20U;
 
@@ -36,18 +42,30 @@ constexpr std::size_t keys_record_bytes = std::size_t{1} << 20U;
 // Release 0.5 reads the marker as a key, and then replaces it with the real entry.
 constexpr std::uint64_t read_marker_schema = 2;
 
-void append_stored_key(keys_record& record, const auto& key, const auto& known) {
-  if (known.budget == key_budget::reads) {
-    record.keys.push_back({key.first, key.second, known.time, {}, read_marker_schema});
+void append_stored_key(keys_record& record, const key_entry& known) {
+  const auto [high, low] = known.key;
+  if (known.kind.budget == key_budget::reads) {
+    record.keys.push_back({high, low, known.time, {}, read_marker_schema});
   }
-  stored_key stored{key.first, key.second, known.time, {}, known.schema, known.fields};
-  if (known.message) {
-    stored.message = known.message->label().name;
+  stored_key stored{high, low, known.time, {}, known.kind.schema, known.fields};
+  if (known.kind.message) {
+    stored.message = known.kind.message->label().name;
   }
-  if (known.reply) {
-    stored.reply = stored_message_of(known.reply->type.label(), known.reply->bytes);
+  if (known.kind.reply) {
+    stored.reply = stored_message_of(known.kind.reply->label(), known.reply);
   }
   record.keys.push_back(std::move(stored));
+}
+
+std::size_t charged_bytes(const key_usage& used) noexcept {
+  return (used.keys * key_overhead_bytes) + used.reply_bytes;
+}
+
+request_records::reply reply_of_key(const key_entry& known) {
+  if (!known.kind.reply) {
+    return std::nullopt;
+  }
+  return stored_value{*known.kind.reply, {known.reply.begin(), known.reply.end()}};
 }
 
 void refuse_key(const request_scope& request, const void* message, errc failure,
@@ -65,82 +83,86 @@ bool is_about_requests(const stored_value& event) {
   return request_records::is_record(event) || key_records::is_record(event);
 }
 
-std::size_t key_records::entry::bytes() const noexcept {
-  return key_overhead_bytes + (reply ? reply->bytes.size() : 0);
+// An actor outside of a shard receives no keys, but may find some in its journal.
+key_records::key_records(cell* actor) noexcept : table_(0), system_(system_of(actor)) {
+  if (const fencing_token* const token = fencing_token_of(actor).get()) {
+    table_ = key_table(storage_of(*token).wakes().process());
+    meter_ = storage_of(*token).places().meter;
+  }
 }
 
-void key_records::charge(const entry& added) noexcept {
-  ++usage_of(added.budget).keys;
-  usage_of(added.budget).bytes += added.bytes();
+key_records::~key_records() {
+  if (meter_ != nullptr) {
+    count_keys(*system_, *meter_, -metered_keys_, -metered_bytes_);
+  }
 }
 
-void key_records::refund(const entry& removed) noexcept {
-  --usage_of(removed.budget).keys;
-  usage_of(removed.budget).bytes -= removed.bytes();
+void key_records::update_meter() noexcept {
+  const auto keys = static_cast<std::int64_t>(size());
+  const auto bytes = static_cast<std::int64_t>(keys == 0 ? 0 : sizeof(*this) + table_.heap_bytes());
+  if (meter_ != nullptr && (keys != metered_keys_ || bytes != metered_bytes_)) {
+    count_keys(*system_, *meter_, keys - metered_keys_, bytes - metered_bytes_);
+    metered_keys_ = keys;
+    metered_bytes_ = bytes;
+  }
+}
+
+bool key_records::is_half_full(key_budget budget, const message_limits& limits) const noexcept {
+  const key_usage& used = table_.usage(budget);
+  return 2 * used.keys >= limits.keys_max || 2 * charged_bytes(used) >= bytes_max;
 }
 
 // Fields are compared only between equal schemas, so that a message can gain a field.
 bool key_records::settle(const request_scope& request, const void* message, key_budget budget,
                          const message_limits& limits) {
   const request_key& key = request.key();
-  const auto found = entries_.find({key.high, key.low});
-  if (found == entries_.end()) {
-    const usage& used = usage_of(budget);
-    if (used.keys < limits.keys_max && used.bytes < bytes_max) {
+  const std::optional<key_entry> found = table_.find({key.high, key.low});
+  if (!found) {
+    const key_usage& used = table_.usage(budget);
+    if (used.keys < limits.keys_max && charged_bytes(used) < bytes_max) {
       return false;
     }
     refuse_key(request, message, errc::full,
                "the entity has " + std::to_string(used.keys) +
                    (budget == key_budget::reads ? " keys of reads with " : " keys with ") +
-                   std::to_string(used.bytes) +
+                   std::to_string(charged_bytes(used)) +
                    " bytes; the limits are keys_max and 64 MiB; see keep_keys_for");
     return true;
   }
-  const entry& known = found->second;
+  const key_kind& known = found->kind;
   if (known.message && !request.operations().is_titled(known.message->label().name)) {
     refuse_key(request, message, errc::key_reused,
                "the key was used for " + std::string(known.message->label().name));
-  } else if (known.schema == key.schema && known.fields != key.fields) {
+  } else if (known.schema == key.schema && found->fields != key.fields) {
     refuse_key(request, message, errc::key_reused, "the key was used with other fields");
   } else {
-    request.reply_again(message, known.reply);
+    request.reply_again(message, reply_of_key(*found));
   }
   return true;
 }
 
 stored_value key_records::add(const request_scope& request, request_records::reply given,
                               key_budget budget, wall_ms now) {
-  const key_hash key(request.key().high, request.key().low);
-  entry added{now,
-              type_named(request.operations().name),
-              request.key().schema,
-              request.key().fields,
-              std::move(given),
-              budget};
+  const key_hash key{request.key().high, request.key().low};
+  key_entry added{key, now, request.key().fields};
+  added.kind = {type_named(request.operations().name), {}, request.key().schema, budget};
+  if (given) {
+    added.kind.reply = given->type;
+    added.reply = given->bytes;
+  }
   keys_record content;
-  append_stored_key(content, key, added);
+  append_stored_key(content, added);
   stored_value record = stored_value::of(content);
-  insert(key, std::move(added));
+  table_.put(added);
+  update_meter();
   return record;
-}
-
-// A replay meets a key again behind each snapshot, and if it was used again after its time.
-void key_records::insert(const key_hash& key, entry added) {
-  const auto [place, is_new] = entries_.try_emplace(key);
-  if (is_new || place->second.time != added.time) {
-    order_.emplace_back(added.time, key);
-  }
-  if (!is_new) {
-    refund(place->second);
-  }
-  charge(added);
-  place->second = std::move(added);
 }
 
 bool key_records::is_record(const stored_value& stored) {
   return stored.type.label().name == wire::name_of<keys_record>;
 }
 
+// A replay meets a key again behind each snapshot, and if it was used again after its time.
 void key_records::restore(const stored_value& record) {
   const auto read = wire::decode_stored<keys_record>(record.type.label(), record.bytes);
   key_budget next_budget = key_budget::writes;
@@ -149,38 +171,35 @@ void key_records::restore(const stored_value& record) {
       next_budget = key_budget::reads;
       continue;
     }
-    entry found{each.time, std::nullopt, each.schema, each.fields, {}};
-    found.budget = std::exchange(next_budget, key_budget::writes);
+    key_entry found{{each.high, each.low}, each.time, each.fields, {.schema = each.schema}};
+    found.kind.budget = std::exchange(next_budget, key_budget::writes);
     if (!each.message.empty()) {
-      found.message = type_named(each.message);
+      found.kind.message = type_named(each.message);
     }
     if (each.reply) {
-      const byte_view bytes = each.reply->view();
-      found.reply = stored_value{stored_type(each.reply->label()), {bytes.begin(), bytes.end()}};
+      found.kind.reply = stored_type(each.reply->label());
+      found.reply = each.reply->view();
     }
-    insert({each.high, each.low}, std::move(found));
+    table_.put(found);
   }
+  update_meter();
 }
 
 std::vector<stored_value> key_records::stored() const {
   std::vector<stored_value> records;
   keys_record part;
   std::size_t part_bytes = 0;
-  for (const auto& [time, key] : order_) {
-    const auto found = entries_.find(key);
-    if (found == entries_.end() || found->second.time != time) {
-      continue;
-    }
-    const entry& known = found->second;
+  table_.for_each([&](const key_entry& known) {
     const std::size_t bytes =
-        known.bytes() + (known.reply ? 2 * known.reply->type.label().description.size() : 0);
+        key_overhead_bytes + known.reply.size() +
+        (known.kind.reply ? 2 * known.kind.reply->label().description.size() : 0);
     if (part_bytes != 0 && part_bytes + bytes > keys_record_bytes) {
       records.push_back(stored_value::of(std::exchange(part, {})));
       part_bytes = 0;
     }
-    append_stored_key(part, key, known);
+    append_stored_key(part, known);
     part_bytes += bytes;
-  }
+  });
   if (!part.keys.empty()) {
     records.push_back(stored_value::of(part));
   }
@@ -188,24 +207,13 @@ std::vector<stored_value> key_records::stored() const {
 }
 
 void key_records::drop_before(wall_ms time) {
-  for (; !order_.empty() && order_.front().first < time; order_.pop_front()) {
-    const auto found = entries_.find(order_.front().second);
-    if (found != entries_.end() && found->second.time == order_.front().first) {
-      refund(found->second);
-      entries_.erase(found);
-    }
-  }
-  CASTY_CHECK(entries_.size() <= order_.size() && entries_.size() == writes_.keys + reads_.keys &&
-                  entries_.empty() == (writes_.bytes + reads_.bytes == 0),
-              "each key has a place in the order, and counts toward one budget");
+  table_.drop_before(time);
+  update_meter();
 }
 
 void key_records::erase() noexcept {
-  for (auto& [key, each] : entries_) {
-    refund(each);
-    each = {each.time, std::nullopt, 0, 0, {}, each.budget};
-    charge(each);
-  }
+  table_.erase_contents();
+  update_meter();
 }
 
 }  // namespace casty::detail

@@ -4,23 +4,18 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
-#include <map>
-#include <optional>
-#include <utility>
 #include <vector>
 
 #include "persistence/detail/applied_requests.hpp"
+#include "persistence/detail/key_table.hpp"
 #include "persistence/messages/wake_host.hpp"
 
 namespace casty::detail {
 
+struct entity_meter;
+
 /// Whether an event is a record of a request or of keys. These leave the state as it is.
 [[nodiscard]] bool is_about_requests(const stored_value& event);
-
-/// The limits apply to each budget separately, so that reads cannot use up the keys of writes. A
-/// read is a request to a hosted handler without the context.
-enum class key_budget : std::uint8_t { writes, reads };
 
 /// The entity stores each key in the event `casty.keys`, in the commit of its command.
 ///
@@ -31,6 +26,13 @@ enum class key_budget : std::uint8_t { writes, reads };
 class key_records {
  public:
   static constexpr std::size_t bytes_max = std::size_t{64} << 20U;
+
+  /// The keys of an entity of a shard count in the meter of its type. The token of the shard must
+  /// outlive this object.
+  explicit key_records(cell* actor) noexcept;
+  key_records(const key_records&) = delete;
+  key_records& operator=(const key_records&) = delete;
+  ~key_records();
 
   /// Answers a repetition, and refuses a key that is reused or has no room. False for a new key.
   [[nodiscard]] bool settle(const request_scope& request, const void* message, key_budget budget,
@@ -47,40 +49,18 @@ class key_records {
   void drop_before(wall_ms time);
   /// Keeps only the hashes and the times. A repetition then fails with no_reply.
   void erase() noexcept;
-  [[nodiscard]] std::size_t size() const noexcept { return entries_.size(); }
-  [[nodiscard]] bool is_half_full(key_budget budget, const message_limits& limits) const noexcept {
-    const usage& used = budget == key_budget::reads ? reads_ : writes_;
-    return 2 * used.keys >= limits.keys_max || 2 * used.bytes >= bytes_max;
-  }
+  [[nodiscard]] std::size_t size() const noexcept { return table_.size(); }
+  [[nodiscard]] bool is_half_full(key_budget budget, const message_limits& limits) const noexcept;
 
  private:
-  using key_hash = std::pair<std::uint64_t, std::uint64_t>;
-  struct entry {
-    wall_ms time = 0;
-    std::optional<stored_type> message;  // only its name; nothing after an erasure
-    std::uint64_t schema = 0;
-    std::uint64_t fields = 0;
-    request_records::reply reply;
-    key_budget budget = key_budget::writes;
+  void update_meter() noexcept;
 
-    [[nodiscard]] std::size_t bytes() const noexcept;
-  };
-  struct usage {
-    std::size_t keys = 0;
-    std::size_t bytes = 0;
-  };
-
-  [[nodiscard]] usage& usage_of(key_budget budget) noexcept {
-    return budget == key_budget::reads ? reads_ : writes_;
-  }
-  void charge(const entry& added) noexcept;
-  void refund(const entry& removed) noexcept;
-  void insert(const key_hash& key, entry added);
-
-  std::map<key_hash, entry> entries_;
-  std::deque<std::pair<wall_ms, key_hash>> order_;  // of their commits
-  usage writes_;
-  usage reads_;
+  key_table table_;
+  system_services* system_;
+  entity_meter* meter_ = nullptr;
+  // The share of this object in the meter.
+  std::int64_t metered_keys_ = 0;
+  std::int64_t metered_bytes_ = 0;
 };
 
 }  // namespace casty::detail

@@ -1,0 +1,137 @@
+// The metrics, findings and warnings about idempotency keys, long replays and stale snapshots.
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+#include "observe/findings.hpp"
+#include "runtime/services/key_memory.hpp"
+#include "support/faulty_journal.hpp"
+#include "support/till_kit.hpp"
+
+namespace findings_history_tests {
+namespace {
+
+using namespace std::chrono_literals;
+using namespace support::tills;
+using casty::simulation::cluster;
+using doctest::Contains;
+
+// Its text is empty if the node has no such finding.
+casty::observe::finding finding_of(casty::actor_system& node, std::string_view kind) {
+  casty::detail::worker_pool& pool = casty::detail::pool_of(*casty::detail::services_of(node));
+  for (const casty::observe::finding& each : casty::observe::finder().findings_of(pool, {}, 0)) {
+    if (each.kind == kind) {
+      return each;
+    }
+  }
+  return {};
+}
+
+TEST_CASE("observe/findings: the metrics of keys follow recovery, expiry and passivation") {
+  const casty::entity_options options{.passivate_after = 60s, .keep_keys_for = 30s};
+  till_kit t;
+  t.host(options);
+  (void)t.book_once("first", {.cents = 1});
+  CHECK(t.metric("casty_idempotency_key_bytes") < 300);
+  for (int key = 1; key < 200; ++key) {
+    (void)t.book_once(std::to_string(key), {.cents = 1});
+  }
+  CHECK(t.metric("casty_idempotency_keys") == 200);
+  t.restart(options);
+  (void)t.read();
+  CHECK(t.metric("casty_idempotency_keys") == 200);
+  CHECK(t.metric("casty_idempotency_key_bytes") > 200 * 56);
+  CHECK(t.metric("casty_idempotency_key_bytes") < 200 * 72);
+
+  SUBCASE("a request without a key drops the expired ones") {
+    t.kit.advance(31s);
+    (void)t.read();
+  }
+  SUBCASE("the entity stops") { t.kit.advance(3min); }
+
+  CHECK(t.metric("casty_idempotency_keys") == 0);
+  CHECK(t.metric("casty_idempotency_key_bytes") == 0);
+}
+
+TEST_CASE("observe/findings: keys of all types that take a quarter of the memory are reported") {
+  till_cluster t;
+  t.run([&](cluster& c) {
+    casty::actor_system& node = c[0].system();
+    casty::detail::system_services& system = *casty::detail::services_of(node);
+    const auto smaller = living(system.measures.entity_types).front();
+    const auto larger = std::make_shared<casty::detail::entity_meter>();
+    larger->type = "orders";
+    enlist(system.measures.entity_types, larger);
+    const auto percent =
+        static_cast<std::int64_t>(metric_of(node, "casty_memory_limit_bytes") / 100);
+
+    count_keys(system, *larger, 0, 24 * percent);
+    CHECK(finding_of(node, "key_memory").text.empty());
+    CHECK(t.log.count("idempotency keys") == 0);
+
+    count_keys(system, *smaller, 0, 2 * percent);
+    count_keys(system, *smaller, 0, 2 * percent);
+    CHECK(finding_of(node, "key_memory").text.c_str() == Contains("'orders' has the most"));
+    count_keys(system, *larger, 0, 30 * percent);
+    c.run_for(1s);
+    CHECK(t.log.count("keys take over a quarter") == 1);
+    CHECK(t.log.count("keys take over half") == 1);
+
+    count_keys(system, *larger, 0, -54 * percent);
+    CHECK(finding_of(node, "key_memory").text.empty());
+  });
+}
+
+TEST_CASE("observe/findings: a changed event handler is reported until replay_version changes") {
+  till_kit t;
+  t.world.keeps_entries = false;
+  t.host({.replay_version = "1"});
+  for (int each = 0; each < 120; ++each) {
+    (void)t.book({.cents = 1});
+  }
+  t.world.event_factor = 2;
+
+  t.restart({.replay_version = "1"});
+  (void)t.read();
+  CHECK(t.metric("casty_stale_snapshots") == 1);
+  CHECK(finding_of(t.kit.system(), "stale_snapshots").text.c_str() == Contains("replay_version"));
+
+  t.restart({.replay_version = "2"});
+  (void)t.read();
+  CHECK(t.metric("casty_stale_snapshots") == 0);
+  CHECK(finding_of(t.kit.system(), "stale_snapshots").text.empty());
+}
+
+TEST_CASE("observe/findings: a long replay is a note while it lasts") {
+  const auto journal = std::make_shared<faulty_journal>(casty::in_memory_journal());
+  store(*journal, "tills/old", 0, std::vector(3000, casty::stored_value::of(Entry{.cents = 1})));
+  till_cluster t;
+  t.program = [](casty::simulation::node& /*node*/) {};
+  t.run([&](cluster& c) {
+    casty::clustered_actor_system& node = c[0].system();
+    (void)host_tills(node, t.world,
+                     {.num_shards = 1, .journal = journal, .replication = {.replicas = 0}});
+    (void)node.ask<Sum>(tills["new"], 1).get();
+    journal->hold();
+
+    auto sum = node.ask<Sum>(tills["old"], 1);
+    for (c.run_for(50ms); journal->held() != 0 && t.world.applied_events == 0; c.run_for(50ms)) {
+      journal->go_on_with_one();
+    }
+    CHECK(metric_of(node, "casty_long_replays") == 1);
+    CHECK(finding_of(node, "long_replays").text.c_str() == Contains("'tills'"));
+    CHECK_FALSE(finding_of(node, "long_replays").is_problem);
+
+    journal->go_on();
+    CHECK(sum.get() == 3000);
+    CHECK(finding_of(node, "long_replays").text.empty());
+  });
+}
+
+}  // namespace
+}  // namespace findings_history_tests
