@@ -374,6 +374,14 @@ if libcrypto.found() and libssl.found()
 endif
 
 if is_variable('casty_cluster_dep')
+  bench_footprint = executable(
+    'bench_footprint',
+    'replication/footprint.cpp',
+    cpp_args: casty_warnings,
+    include_directories: private,
+    dependencies: casty_cluster_dep,
+  )
+  test('bench footprint', bench_footprint, args: ['200', 'reminder'], suite: 'bench', timeout: 120)
   dead_destinations = executable(
     'bench_dead_destinations',
     'calls/dead_destinations.cpp',
