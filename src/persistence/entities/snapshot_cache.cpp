@@ -5,11 +5,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstdio>
+#include <set>
 #include <span>
 #include <string>
 
 #include "casty/wire/detail/sorted_tables.hpp"
 #include "persistence/entities/loaded_code.hpp"
+#include "wire/form_tree.hpp"
 
 namespace casty::detail {
 
@@ -31,6 +33,32 @@ std::uint64_t hash_of_state_bytes(std::span<const std::byte> bytes) {
   return wire::fingerprint_of_text({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
 }
 
+// Enumerators are left out, because the usual change, a new last one, needs no replay.
+void append_field_names(std::string& text, const wire::form& type,
+                        std::set<const wire::form*>& visited) {
+  if (!visited.insert(&type).second) {
+    return;
+  }
+  if (type.kind != wire::form_kind::enumeration && type.kind != wire::form_kind::variant) {
+    for (const std::string_view each : type.words) {
+      text.append(each).append(",");
+    }
+  }
+  for (const wire::form* const each : type.parts) {
+    append_field_names(text, *each, visited);
+  }
+}
+
+// A schema has no names, so it stays the same when two fields of one type change places.
+std::string field_names_of_state(const entity_code& code) {
+  const wire::form_tree forms(code.codec->type().label().description, code.names.front().names);
+  std::string text;
+  if (std::set<const wire::form*> visited; forms.root() != nullptr) {
+    append_field_names(text, *forms.root(), visited);
+  }
+  return text;
+}
+
 }  // namespace
 
 state_hash hash_of_state(const state_codec& codec, const void* state) {
@@ -46,7 +74,7 @@ state_hash hash_of_state(const state_codec& codec, const void* state) {
 
 stored_type cache_label(const entity_code& code, const handler_versions& versions) {
   const std::string handlers =
-      versions.replay ? "replay " + *versions.replay
+      versions.replay ? "replay " + field_names_of_state(code) + ' ' + *versions.replay
                       : "build " + std::to_string(hash_of_loaded_code()) + ' ' + versions.program;
   const std::uint64_t initial = versions.is_hosted ? hash_of_initial_state(code) : 0;
   std::array<char, program_digits + 1> digits = {};

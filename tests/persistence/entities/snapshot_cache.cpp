@@ -149,16 +149,39 @@ TEST_CASE(
   CHECK(p.label_of_snapshot("a") == p.label_of_snapshot("b"));
 }
 
+template <class State>
+std::string label_with_version(const State& initial) {
+  casty::detail::entity_code code{};
+  code.codec = &casty::detail::codec_of_state<State>;
+  code.names = {&casty::wire::detail::as_named<State>, 1};
+  code.untyped_initial_state = &initial;
+  const auto type = casty::detail::cache_label(code, {.replay = "1", .is_hosted = true});
+  return std::string(type.label().name);
+}
+
 // Another hash would make all entities replay their events after an upgrade of casty.
 TEST_CASE("persistence/entities/snapshot_cache: the label of a replay_version never changes") {
-  const Added initial{7};
-  casty::detail::entity_code code{};
-  code.codec = &casty::detail::codec_of_state<Added>;
-  code.untyped_initial_state = &initial;
+  CHECK(label_with_version(Added{7}) == "casty.cache/7303b367c25d1a30/cache.added");
+}
 
-  const auto type = casty::detail::cache_label(code, {.replay = "1", .is_hosted = true});
+struct Totals {
+  int paid;
+  int owed;
+};
+struct SameTotals {
+  int paid;
+  int owed;
+};
+struct SwappedTotals {
+  int owed;
+  int paid;
+};
 
-  CHECK(std::string(type.label().name) == "casty.cache/1823d34f7c6dc4af/cache.added");
+TEST_CASE("persistence/entities/snapshot_cache: fields that change places change the label") {
+  const auto hash_of = [](const auto& state) { return label_with_version(state).substr(0, 28); };
+
+  CHECK(hash_of(std::vector<Totals>()) == hash_of(std::vector<SameTotals>()));
+  CHECK(hash_of(std::vector<Totals>()) != hash_of(std::vector<SwappedTotals>()));
 }
 
 }  // namespace snapshot_cache_test
