@@ -276,6 +276,7 @@ unit_tests = {
     'replication/pace.cpp',
     'replication/page_lane.cpp',
     'replication/promotion.cpp',
+    'replication/read_queue.cpp',
     'replication/replicated_type.cpp',
     'replication/replicated_type_entities.cpp',
     'replication/replicated_type_recovery.cpp',
@@ -285,6 +286,7 @@ unit_tests = {
     'replication/replicator_wrong_machine.cpp',
     'replication/set_rules.cpp',
     'replication/shard_journal.cpp',
+    'replication/stepped_query.cpp',
   ],
   'sharding': [
     'sharding/entity_ref_exactly_once.cpp',
