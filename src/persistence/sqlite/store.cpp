@@ -397,6 +397,9 @@ store::known_entity& store::find_or_make(std::string_view name) {
     return *found;
   }
   sql_->new_entity.bind(name).step();
+  if (entities_.size() >= remembered_max) {
+    entities_.clear();
+  }
   return entities_.emplace(name, known_entity{file_.last_row(), 0}).first->second;
 }
 
