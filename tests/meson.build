@@ -287,6 +287,7 @@ unit_tests = {
     'replication/set_rules.cpp',
     'replication/shard_journal.cpp',
     'replication/stepped_query.cpp',
+    'replication/warm_up.cpp',
   ],
   'sharding': [
     'sharding/entity_ref_exactly_once.cpp',

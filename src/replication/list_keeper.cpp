@@ -136,6 +136,12 @@ void list_keeper::set_slow(bool is_slow) {
   publish();
 }
 
+void list_keeper::set_warming(bool is_warming) {
+  if (std::exchange(record_.is_warming, is_warming) != is_warming) {
+    publish();
+  }
+}
+
 void list_keeper::set_histories(std::vector<cluster::side_history> histories) {
   if (record_.histories != histories || !histories.empty()) {
     record_.histories = std::move(histories);

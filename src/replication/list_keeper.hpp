@@ -27,6 +27,7 @@ class list_keeper {
   /// Writes the list again, which shows how fast the disk is.
   void probe();
   void set_slow(bool is_slow);
+  void set_warming(bool is_warming);
   void set_histories(std::vector<cluster::side_history> histories);
 
  private:

@@ -63,6 +63,7 @@ replicator::replicator(const replicator_context& ctx, replicator_settings settin
   }
   if (store_.has_store() && store_->use_steps()) {
     context_.pace_deletion = std::bind_front(&replicator::pace_deletion, this);
+    warm_up_.emplace(streams_.size());
   }
   ctx_.timers().every("tick", call_of([](replicator& self) { self.tick(); }), tick_interval);
 }
@@ -205,6 +206,7 @@ void replicator::review() {
   for (shard_stream& each : streams_) {
     each.review();
   }
+  review_warm_up();
   for (incoming_note& each : std::exchange(early_, {})) {
     receive(each.member, each.store, std::move(each.content));
   }
@@ -336,6 +338,7 @@ void replicator::take_findings() {
 void replicator::tick() {
   ++context_.tick;
   watch_store();
+  continue_warm_up();
   for (auto& [member, peer] : context_.peers) {
     peer.pages.tick(context_.written_bytes);
   }

@@ -26,6 +26,7 @@
 #include "replication/store_link.hpp"
 #include "replication/store_troubles.hpp"
 #include "replication/wait_reporter.hpp"
+#include "replication/warm_up.hpp"
 
 namespace casty::replication {
 
@@ -128,6 +129,8 @@ class replicator final : stream_host {
   [[nodiscard]] std::function<void()> in_steps(std::uint32_t shard, Query query, Then then,
                                                bool is_continued = false);
   void pace_deletion(std::uint32_t shard, const reply_to<journal_status>& done);
+  void review_warm_up();
+  void continue_warm_up();
   void read_for_primaries();
   void serve_events(member_id member, const note& request);
 
@@ -160,6 +163,7 @@ class replicator final : stream_host {
   shard_set active_;  // has all streams that are not idle
   std::uint64_t stream_ticks_ = 0;
   read_queue reads_{store_};
+  std::optional<warm_up> warm_up_;  // for a store that works in steps
   std::map<std::pair<std::uint32_t, std::uint64_t>, std::function<void()>> refusals_;  // of reads
   std::deque<shard_stream> streams_;  // last: its destructors use the other fields
 };

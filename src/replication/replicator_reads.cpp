@@ -71,6 +71,37 @@ void replicator::pace_deletion(std::uint32_t shard, const reply_to<journal_statu
   }));
 }
 
+void replicator::review_warm_up() {
+  if (!warm_up_) {
+    return;
+  }
+  if (context_.store == 0) {
+    warm_up_->store_closed();
+    return;
+  }
+  for (std::uint32_t shard = 0; shard < streams_.size(); ++shard) {
+    const bool is_in_sync =
+        context_.is_open() && has(context_.view->shards[shard].copies.in_sync, context_.store);
+    warm_up_->review(shard, streams_[shard].copy().state().end, is_in_sync);
+  }
+  continue_warm_up();
+}
+
+// A list of names needs the whole index.
+void replicator::continue_warm_up() {
+  if (!warm_up_) {
+    return;
+  }
+  if (const std::optional<std::uint32_t> shard = warm_up_->begin_query()) {
+    const auto then = [this, &warming = *warm_up_](entity_page& /*page*/) {
+      warming.query_ended(context_.tick);
+      continue_warm_up();
+    };
+    reads_.add(in_steps<entity_page>(*shard, names_query(*shard, "", 1), then));
+  }
+  list_.set_warming(warm_up_->is_running(context_.tick));
+}
+
 // A primary that has ended may not have written its last confirmation, so a page may be outdated.
 void replicator::refuse_reads(std::uint32_t shard) {
   for (auto each = refusals_.lower_bound({shard, 0});

@@ -180,9 +180,11 @@ class probed_store final : public casty::streams::stream_store {
                        casty::reply_to<casty::journal_status> done) override {
     done.tell(probe_->take_step() ? casty::streams::unfinished_query() : casty::journal_status());
   }
+  void entities(std::uint32_t shard, std::string_view previous, std::size_t count_max,
+                casty::reply_to<casty::entity_page> done) override {
+    inner_->entities(shard, previous, count_max, done);
+  }
   // The tests call none of these.
-  void entities(std::uint32_t /*shard*/, std::string_view /*previous*/, std::size_t /*count_max*/,
-                casty::reply_to<casty::entity_page> /*done*/) override {}
   void events(std::uint32_t /*shard*/, std::uint64_t /*previous*/, std::size_t /*count_max*/,
               casty::reply_to<casty::event_stream_page> /*done*/) override {}
   void backup(const std::string& /*path*/, store_id /*new_id*/,
@@ -257,16 +259,19 @@ struct planner_shard {
             },
             [](Due /*reminder*/) { return behaviors::same; })});
   }
+  casty::sharded_ref<Planner> spawn_on(const spawned_lists& lists, unsigned number) {
+    const simulation::node& node = (*lists.c)[number];
+    const casty::journal file =
+        std::make_shared<probed_file>(node.journal(lists.seen.program.file), probe);
+    const auto entity = [this, file](const std::string& /*id*/) { return planner(file); };
+    const casty::sharding_options options{
+        .num_shards = 1, .journal = file, .replication = {.replicas = 2}};
+    return node.system().spawn(behaviors::sharded(entity, options), type_name);
+  }
   casty::entity_ref<Planner> spawn(const spawned_lists& lists) {
     std::vector<casty::sharded_ref<Planner>> refs;
     for (unsigned each = 0; each < 3; ++each) {
-      const simulation::node& node = (*lists.c)[each];
-      const casty::journal file =
-          std::make_shared<probed_file>(node.journal(lists.seen.program.file), probe);
-      const auto entity = [this, file](const std::string& /*id*/) { return planner(file); };
-      const casty::sharding_options options{
-          .num_shards = 1, .journal = file, .replication = {.replicas = 2}};
-      refs.push_back(node.system().spawn(behaviors::sharded(entity, options), type_name));
+      refs.push_back(spawn_on(lists, each));
     }
     lists.wait(10);
     REQUIRE((*lists.c)[0].system().ask<Plan>(refs[0]["one"], 1000).get());
@@ -307,6 +312,39 @@ TEST_CASE("replication/replicator: loads and large deletions reply after their l
     }
 
     CHECK(steps_left == std::vector<unsigned>{100, 0});
+  });
+}
+
+TEST_CASE("replication/replicator: a node is not ready until it has warmed up a large copy") {
+  planner_shard shard{.probe = {.has_steps = true}};
+  with_spawned_lists(3, support::three_founders(1).node, [&shard](spawned_lists& lists) {
+    simulation::cluster& c = *lists.c;
+    const casty::entity_ref<Planner> planner = shard.spawn(lists);
+    for (unsigned each = 0; each < 1000; ++each) {
+      REQUIRE(c[0].system().ask<Plan>(planner, 0).get());
+    }
+    const auto is_warming = [&c] {
+      return std::ranges::any_of(view_of(c[0])->records,
+                                 [](const auto& each) { return each.second->is_warming; });
+    };
+    const auto has_three_copies = [&c] {
+      return view_of(c[0])->shards[0].copies.in_sync.size() == 3;
+    };
+    CHECK_FALSE(is_warming());
+    c[2].stop();
+    REQUIRE(c[0].system().ask<Plan>(planner, 0).get());
+    lists.wait(5);
+    c[2].start();
+    (void)shard.spawn_on(lists, 2);
+
+    c.eventually(
+        "it warms up in sync", [&] { return has_three_copies() && is_warming(); },
+        duration::seconds(20));
+    c.run_for(duration::milliseconds(100));
+    CHECK(lists.shows(2, "completes the indexes"));
+    lists.wait(2);
+    CHECK_FALSE(is_warming());
+    CHECK_FALSE(lists.shows(2, "completes the indexes"));
   });
 }
 

@@ -353,6 +353,11 @@ std::string node_copies::unreadiness() {
       return "This node still gets its copies of " + std::to_string(shards) + " shards of '" +
              name + "'.";
     }
+    const store_records records = answers_.stores_of(name);
+    if (const auto record = records.find(host_.self());
+        record != records.end() && record->second->is_warming) {
+      return "This node still checks and completes the indexes of its copies of '" + name + "'.";
+    }
     type.was_ready = answers_.has_started();
   }
   return {};
@@ -365,7 +370,7 @@ bool node_copies::is_poor_receiver(const std::string& type, member_id receiver) 
   }
   const copy_view& view = opened->second.head;
   const auto record = view.records.find(receiver);
-  return record != view.records.end() && record->second->is_slow &&
+  return record != view.records.end() && (record->second->is_slow || record->second->is_warming) &&
          std::ranges::find(view.leaving, view.self) == view.leaving.end();
 }
 

@@ -80,7 +80,8 @@ class node_copies final : public copy_directory, public cluster_service {
   /// The reason why this starting member is not ready; empty if it has its copies. It stays empty
   /// for a type that had them once.
   [[nodiscard]] std::string unreadiness();
-  /// Whether a shard would only come back from this member, whose disk is slow.
+  /// Whether a shard would only come back from this member, whose disk is slow, or would wait
+  /// there for its index.
   [[nodiscard]] bool is_poor_receiver(const std::string& type, member_id receiver) const;
   /// The sum of `copy_report::copied`.
   [[nodiscard]] std::uint64_t copied() const noexcept;

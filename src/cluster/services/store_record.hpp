@@ -85,6 +85,7 @@ struct store_record {
   std::vector<side_history> histories = {};
   bool is_refused = false;  // `spawn` has found the type's events in the file, without replicas
   bool is_damaged = false;  // it stays closed, so it counts as a lost disk
+  bool is_warming = false;  // it prepares its indexes: see `replication::warm_up`
 
   friend bool operator==(const store_record&, const store_record&) = default;
 };

@@ -11,7 +11,7 @@
 namespace casty::cluster {
 
 /// The fields that release 0.4 knows. It refuses a record with further fields, but ignores bytes
-/// behind the record. So `is_damaged` is such a byte.
+/// behind the record. So `is_damaged` is such a byte, or else `is_warming`.
 struct common_store_fields {
   bool is_durable = false;
   store_id store = 0;
@@ -28,6 +28,7 @@ template <>
 std::string record_text(const store_record& value) = delete;
 
 inline constexpr char damaged_store_byte = 1;
+inline constexpr char warming_store_byte = 2;
 
 [[nodiscard]] inline std::string store_record_text(const store_record& record) {
   std::string text = record_text(
@@ -35,6 +36,8 @@ inline constexpr char damaged_store_byte = 1;
                           record.is_slow, record.list, record.histories, record.is_refused});
   if (record.is_damaged) {
     text += damaged_store_byte;
+  } else if (record.is_warming) {
+    text += warming_store_byte;
   }
   return text;
 }
@@ -42,8 +45,11 @@ inline constexpr char damaged_store_byte = 1;
 /// Returns the default value for a missing or invalid record.
 [[nodiscard]] inline store_record store_record_value(const std::string* text) {
   auto record = record_value<store_record>(text);
-  record.is_damaged =
-      text != nullptr && text->starts_with(store_record_text(record) + damaged_store_byte);
+  if (text != nullptr) {
+    const std::string common = store_record_text(record);
+    record.is_damaged = text->starts_with(common + damaged_store_byte);
+    record.is_warming = text->starts_with(common + warming_store_byte);
+  }
   return record;
 }
 
