@@ -68,9 +68,12 @@ std::size_t key_table::cell_of(const key_hash& key) const noexcept {
 
 std::uint32_t key_table::position_of(const key_hash& key) const noexcept {
   if (index_.empty()) {
-    const auto found = std::ranges::find_if(
-        slots_, [&](const slot& each) { return each.kind != none && each.key == key; });
-    return found == slots_.end() ? none : static_cast<std::uint32_t>(found - slots_.begin());
+    for (std::uint32_t at = 0; at < slots_.size(); ++at) {
+      if (slots_[at].kind != none && slots_[at].key == key) {
+        return at;
+      }
+    }
+    return none;
   }
   const std::uint32_t position = index_[cell_of(key)];
   return position == none || slots_[position].kind == none ? none : position;
@@ -156,14 +159,15 @@ void key_table::drop_before(wall_ms time) {
 // It also drops the kinds that no key has any more, and merges those that an erasure made equal.
 void key_table::rebuild(std::size_t keys) {
   key_table next(seed_);
-  next.slots_.reserve(keys + (keys / 8));
+  next.slots_ = block_array<slot>(keys + (keys / 10));
   if (const std::size_t capacity = next.slots_.capacity(); capacity > unindexed_keys_max) {
     next.index_.assign(capacity + ((capacity + 1) / 2), none);
   }
   next.kinds_.reserve(keys == 0 ? 0 : kinds_.size());
   std::vector<std::uint32_t> new_numbers(kinds_.size(), none);
 
-  for (slot& each : slots_) {
+  for (std::size_t at = 0; at < slots_.size(); ++at) {
+    slot& each = slots_[at];
     if (each.kind != none) {
       std::uint32_t& number = new_numbers[each.kind];
       if (number == none) {
@@ -181,7 +185,8 @@ void key_table::rebuild(std::size_t keys) {
 }
 
 void key_table::erase_contents() noexcept {
-  for (slot& each : slots_) {
+  for (std::size_t at = 0; at < slots_.size(); ++at) {
+    slot& each = slots_[at];
     each.fields = 0;
     each.reply = {};
   }
@@ -194,7 +199,8 @@ void key_table::erase_contents() noexcept {
 }
 
 void key_table::for_each(const std::function<void(const key_entry&)>& visit) const {
-  for (const slot& each : slots_) {
+  for (std::size_t at = 0; at < slots_.size(); ++at) {
+    const slot& each = slots_[at];
     if (each.kind != none) {
       visit(entry_of(each));
     }
@@ -202,7 +208,7 @@ void key_table::for_each(const std::function<void(const key_entry&)>& visit) con
 }
 
 std::size_t key_table::heap_bytes() const noexcept {
-  return (slots_.capacity() * sizeof(slot)) + (index_.capacity() * sizeof(std::uint32_t)) +
+  return slots_.heap_bytes() + (index_.capacity() * sizeof(std::uint32_t)) +
          (kinds_.capacity() * sizeof(key_kind)) + block_bytes_;
 }
 

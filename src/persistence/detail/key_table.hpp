@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "casty/persistence/journal.hpp"
+#include "persistence/detail/block_array.hpp"
 #include "persistence/messages/message_format.hpp"
 
 namespace casty::detail {
@@ -51,7 +52,7 @@ struct key_usage {
 
 /// The keys are in one array, in the order of their commits. An index with linear probing holds
 /// their positions. A removed key leaves a dead slot, which the index may still point to. When the
-/// array is full, or half of it is unused, both are rebuilt with an eighth of spare capacity.
+/// array is full, or half of it is unused, both are rebuilt with a tenth of spare capacity.
 ///
 /// Invariants:
 ///  - The index points to the last slot of each key, and at least a third of it is free.
@@ -129,7 +130,7 @@ class key_table {
   void remove(slot& live) noexcept;
   void rebuild(std::size_t keys);
 
-  std::vector<slot> slots_;
+  block_array<slot> slots_;
   std::vector<std::uint32_t> index_;  // empty for a few slots
   std::vector<key_kind> kinds_;
   std::size_t oldest_ = 0;
