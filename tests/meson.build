@@ -350,6 +350,7 @@ unit_tests = {
   ],
   'entities': [
     'persistence/calls.cpp',
+    'persistence/detail/entity_state.cpp',
     'persistence/detail/key_records.cpp',
     'persistence/detail/key_table.cpp',
     'observe/findings_history.cpp',

@@ -20,6 +20,7 @@ constexpr std::uint32_t replays_max = 64;
 constexpr std::uint32_t long_replays_max = 4;
 constexpr std::uint32_t shares_of_long_replays = 2;
 constexpr std::uint32_t writes_max = 4096;
+constexpr std::uint32_t large_snapshots_max = 8;
 constexpr std::uint32_t shares_of_shards = 4;
 constexpr std::size_t parcel_bytes_min = 256;
 constexpr std::uint64_t logged_asks_min = 10;  // a hand-off may cause a few
@@ -38,6 +39,7 @@ type_limits::type_limits(detail::system_services* system, const chosen_limits& c
     : replays(replays_max, num_shards, shares_of_shards),
       long_replays(long_replays_max, num_shards, shares_of_long_replays),
       writes(writes_max, num_shards, shares_of_shards),
+      large_snapshots(large_snapshots_max, num_shards, shares_of_shards),
       system_(system),
       chosen_(chosen),
       meter_(std::move(meter)),

@@ -76,6 +76,7 @@ class type_limits {
   detail::place_pool replays;
   detail::place_pool long_replays;
   detail::place_pool writes;
+  detail::place_pool large_snapshots;
   std::optional<detail::place_pool> wake_ups;  // with `waking_max`
   std::optional<detail::place_pool> running;   // with `running_max`
   std::atomic<std::int64_t> woken = 0;

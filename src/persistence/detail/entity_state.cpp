@@ -300,7 +300,9 @@ bool entity_state::is_snapshot_due(std::size_t unwritten) const noexcept {
   return interval != 0 && events >= interval && !log_.is_frozen() &&
          (requests_stored_again_ <= few_requests || events / 5 >= requests_stored_again_) &&
          (messages_ == nullptr || messages_->allows_snapshot(events)) &&
-         (keys_ == nullptr || events >= keys_->size()) && snapshots_.is_worth_saving(*entity_);
+         (keys_ == nullptr || events >= keys_->size()) &&
+         (is_early || !has_many_keys() || log_.admits_large_snapshot()) &&
+         snapshots_.is_worth_saving(*entity_);
 }
 
 // Recovery does not read records of requests and messages before a snapshot.
@@ -335,6 +337,7 @@ task<void> entity_state::save_snapshot() {
     co_return;
   }
   const std::uint64_t sequence = log_.sequence();
+  const auto counted = has_many_keys() ? log_.count_large_snapshot() : place_pool::place();
   const journal_status stored = co_await store_records_again();
   if (stored.failed()) {
     snapshots_.failed(log_, stored.detail);

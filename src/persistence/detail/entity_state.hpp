@@ -107,6 +107,11 @@ class entity_state {
   // A long replay is too expensive to wait for one, which may never come.
   enum class early_snapshot : std::uint8_t { none, after_write, due };
 
+  /// Entities with an even load are due together, and would put all their keys into one commit.
+  [[nodiscard]] bool has_many_keys() const noexcept {
+    constexpr std::size_t few_keys = 128;
+    return keys_ != nullptr && keys_->size() > few_keys;
+  }
   void warn_of_endless_events() const;
   /// Comes before each change of a hosted state.
   void drop_shared_replies() noexcept;

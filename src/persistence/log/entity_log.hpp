@@ -109,6 +109,15 @@ class entity_log {
   }
   /// Keep it while an append is awaited.
   [[nodiscard]] open_write count_write() const { return {actor_, places_}; }
+  /// A snapshot that stores many records again should be left to a later command otherwise.
+  [[nodiscard]] bool admits_large_snapshot() const noexcept {
+    return places_ == nullptr || !places_->large_snapshots->is_full(places_->shard);
+  }
+  /// Keep it while such a snapshot is saved.
+  [[nodiscard]] place_pool::place count_large_snapshot() const {
+    return places_ == nullptr ? place_pool::place()
+                              : places_->large_snapshots->take(places_->shard);
+  }
   /// See `log_place`.
   [[nodiscard]] journal_status check_size(const std::vector<stored_value>& events,
                                           std::size_t more_bytes) const {

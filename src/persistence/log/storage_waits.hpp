@@ -16,6 +16,7 @@ struct storage_places {
   place_pool* replays;
   place_pool* long_replays;
   place_pool* writes;
+  place_pool* large_snapshots;
   std::uint32_t shard;
   entity_meter* meter;
 };

@@ -33,8 +33,12 @@ shard_access::shard_access(std::shared_ptr<type_storage> type, std::uint32_t sha
       shared_token_(token),
       shard_actor_(shard_actor),
       wakes_(*type_, *token, shard_actor),
-      places_{&type_->limits().replays, &type_->limits().long_replays, &type_->limits().writes,
-              shard, &type_->limits().meter()},
+      places_{&type_->limits().replays,
+              &type_->limits().long_replays,
+              &type_->limits().writes,
+              &type_->limits().large_snapshots,
+              shard,
+              &type_->limits().meter()},
       descendants_place_(*this),
       fenced_place_(*this, *token) {
   if (const auto stream = type_->shards().stream_of(shard, *token)) {
