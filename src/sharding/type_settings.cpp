@@ -204,6 +204,13 @@ type_settings resolve(clustered_actor_system& node, std::string_view type,
   type_settings settings =
       settings_of_form(type_form::hosted, config, common, limits_of(config, code));
   settings.replay_version = replay_version_of(config, code);
+  // An operator may expect a replay from a new text in the file.
+  if (config.entry.replay_version && config.entry.replay_version != settings.replay_version) {
+    detail::services_of(node)->log.write(
+        log_level::warning,
+        "the replay_version of the configuration has no effect, because the code sets another one",
+        {{"type", config.type}});
+  }
   settings.checks_prefix = !code.name_prefix && !code.starts_empty;
   return settings;
 }

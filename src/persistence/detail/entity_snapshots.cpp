@@ -169,6 +169,9 @@ task<bool> entity_snapshots::admit(const entity_base& entity, const entity_log& 
     snapshot.state.type = *state;
   }
   is_explicit_ = !is_erased_event(snapshot.state);
+  if (is_explicit_ && own != nullptr && !entity.instance()->kind->lacks_replay_version) {
+    warn_of_permanent_snapshot(entity, log);
+  }
   co_return true;
 }
 

@@ -168,6 +168,17 @@ void check_state_size(const entity_base& entity, const entity_log& log, std::siz
   }
 }
 
+void warn_of_permanent_snapshot(const entity_base& entity, const entity_log& log) {
+  if (take_snapshot_check("permanent", 1, entity, log)) {
+    logger(system_of(log.actor()))
+        .warning(
+            "an entity has a snapshot that may have replaced its events, so a repaired event "
+            "handler "
+            "or a new replay_version does not change its state; correct it with new events",
+            {{"entity", log.id()}});
+  }
+}
+
 void log_discarded_cache(const entity_base& entity, const entity_log& log) {
   const entity_instance* const instance = entity.instance();
   if (instance != nullptr && instance->kind->cache &&

@@ -43,6 +43,8 @@ class snapshot_sample {
 void check_unversioned_history(const entity_base& entity, const entity_log& log);
 /// Warns if the state has half the size that a snapshot may have.
 void check_state_size(const entity_base& entity, const entity_log& log, std::size_t bytes);
+/// Warns that an entity with default snapshots begins with one that no replay can replace.
+void warn_of_permanent_snapshot(const entity_base& entity, const entity_log& log);
 /// Explains why the entities replay all events although they have snapshots.
 void log_discarded_cache(const entity_base& entity, const entity_log& log);
 

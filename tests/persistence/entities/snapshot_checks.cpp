@@ -121,7 +121,8 @@ TEST_CASE("persistence/entities/snapshot_checks: only a new replay_version repla
     g.deploy();
     CHECK(g.points() == 3001);
   });
-  CHECK(g.log.count("replay_version") == 0);
+  CHECK(g.log.count("the code sets another one") == (g.configuration.empty() ? 0 : 4));
+  CHECK(g.log.count("replay_version") == g.log.count("the code sets another one"));
 }
 
 TEST_CASE("persistence/entities/snapshot_checks: the configuration can set replay_version") {
@@ -216,6 +217,20 @@ TEST_CASE("persistence/entities/snapshot_checks: a state of 5 MB warns once, and
     CHECK(g.points() == 2000);
     CHECK(g.applied == 0);
   });
+}
+
+TEST_CASE("persistence/entities/snapshot_checks: a snapshot that outlasts a version is reported") {
+  game g;
+  g.hosted = {.num_shards = 2, .snapshots = {{.events = 10, .keep = 1, .deletes_events = true}}};
+  g.run([&] {
+    g.score(200);
+    g.rate = 2;
+    g.hosted = {.num_shards = 2, .replay_version = "2"};
+    g.deploy();
+
+    CHECK(g.points() == 200);
+  });
+  CHECK(g.log.count("may have replaced its events") == 1);
 }
 
 }  // namespace snapshot_checks_test
