@@ -296,9 +296,10 @@ stream_entities* stream_tables::try_entities_of(open_copy& copy,
   return is_ready ? &entities_ : nullptr;
 }
 
+// A damaged copy is not indexed, so there is nothing to wait for.
 bool stream_tables::catch_up(open_copy& copy, step_deadline deadline) {
   move(copy, indexing::now, deadline);
-  copy.is_awaited = index_lacks(copy);
+  copy.is_awaited = !copy.is_damaged && index_lacks(copy);
   return !copy.is_awaited;
 }
 

@@ -400,4 +400,14 @@ TEST_CASE_FIXTURE(stepping_tables,
   CHECK_THROWS_WITH_AS(count_steps(), doctest::Contains("outdated row"), casty::error);
 }
 
+TEST_CASE_FIXTURE(stepping_tables,
+                  "persistence/sqlite/stream_tables: a damaged, lagging index finds its entities") {
+  write(confirmed_append(0, 1000, {deletion(1001, "7", 90)}));
+  commit();
+  copy(0).is_damaged = true;
+
+  CHECK(tables->has_entity(copy(0), "7"));
+  CHECK(!tables->has_entity(copy(0), "nobody"));
+}
+
 }  // namespace
