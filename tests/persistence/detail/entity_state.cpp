@@ -35,33 +35,37 @@ struct held_snapshots final : faulty_journal {
 };
 
 TEST_CASE("persistence/detail/entity_state: few entities store their keys again at a time") {
-  till_kit t;
   const auto journal = std::make_shared<held_snapshots>();
+  till_cluster t;
   t.world.keeps_entries = false;
-  t.host({.num_shards = 1, .journal = journal});
-  int key = 0;
-  const auto book_in_turn = [&](int rounds) {
-    for (int each = 0; each < rounds * 12; ++each) {
-      const std::string id = std::to_string(each % 12);
-      if (!journal->is_holding || !journal->entities.contains("tills/" + id)) {
-        REQUIRE(t.kit.ask<Book>(tills[id].once_for(std::to_string(++key)), Order{.cents = 1}));
+  t.hosted = {.num_shards = 1, .journal = journal};
+  t.run([&](casty::simulation::cluster& c) {
+    int key = 0;
+    const auto book_in_turn = [&](int rounds) {
+      for (int each = 0; each < rounds * 12; ++each) {
+        const std::string id = std::to_string(each % 12);
+        if (!journal->is_holding || !journal->entities.contains("tills/" + id)) {
+          REQUIRE(c[3].system()
+                      .ask<Book>(tills[id].once_for(std::to_string(++key)), Order{.cents = 1})
+                      .wait());
+        }
       }
+    };
+    book_in_turn(130);
+    journal->entities.clear();
+    journal->is_holding = true;
+
+    book_in_turn(150);
+    CHECK(journal->entities.size() == 8);
+
+    journal->is_holding = false;
+    for (const auto& each : std::exchange(journal->waiting, {})) {
+      each.tell({});
     }
-  };
-  book_in_turn(130);
-  journal->entities.clear();
-  journal->is_holding = true;
-
-  book_in_turn(150);
-  CHECK(journal->entities.size() == 8);
-
-  journal->is_holding = false;
-  for (const auto& each : std::exchange(journal->waiting, {})) {
-    each.tell({});
-  }
-  t.kit.advance(1s);
-  book_in_turn(2);
-  CHECK(journal->entities.size() == 12);
+    c.run_for(1s);
+    book_in_turn(2);
+    CHECK(journal->entities.size() == 12);
+  });
 }
 
 }  // namespace entity_state_test
