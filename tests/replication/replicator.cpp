@@ -341,10 +341,11 @@ TEST_CASE("replication/replicator: a node is not ready until it has warmed up a 
         "it warms up in sync", [&] { return has_three_copies() && is_warming(); },
         duration::seconds(20));
     c.run_for(duration::milliseconds(100));
-    CHECK(lists.shows(2, "completes the indexes"));
+    CHECK(lists.shows(2, R"("is_ready":false)"));
+    CHECK(lists.shows(0, "prepares the indexes"));
     lists.wait(2);
     CHECK_FALSE(is_warming());
-    CHECK_FALSE(lists.shows(2, "completes the indexes"));
+    CHECK(lists.shows(2, R"("is_ready":true)"));
   });
 }
 

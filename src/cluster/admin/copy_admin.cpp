@@ -249,10 +249,16 @@ std::string copy_admin::catch_up_of(const std::string& type) const {
   if (copies == nullptr) {
     return {};
   }
-  const std::string text = list_text(lacking_copies(*host_.state(), type), [&](const auto& each) {
+  std::string text = list_text(lacking_copies(*host_.state(), type), [&](const auto& each) {
     const auto& [id, shards] = each;
     return find_store(*copies, id)->address + " still gets its copies of " + shards_text(shards);
   });
+  for (const auto& [id, record] : copies_.answers().stores_of(type)) {
+    const member* const host = host_.state()->find(id);
+    if (text.empty() && host != nullptr && record->is_warming) {
+      text = host->node.address + " still prepares the indexes of its copies";
+    }
+  }
   return text.empty() ? text : text + "; stop no other node until then";
 }
 
