@@ -92,14 +92,15 @@ void replicator::continue_warm_up() {
   if (!warm_up_) {
     return;
   }
-  if (const std::optional<std::uint32_t> shard = warm_up_->begin_query()) {
-    const auto then = [this, &warming = *warm_up_](entity_page& /*page*/) {
+  warm_up& warming = *warm_up_;
+  if (const std::optional<std::uint32_t> shard = warming.begin_query()) {
+    const auto then = [this, &warming](entity_page& /*page*/) {
       warming.query_ended(context_.tick);
       continue_warm_up();
     };
     reads_.add(in_steps<entity_page>(*shard, names_query(*shard, "", 1), then));
   }
-  list_.set_warming(warm_up_->is_running(context_.tick));
+  list_.set_warming(warming.is_running(context_.tick));
 }
 
 // A primary that has ended may not have written its last confirmation, so a page may be outdated.

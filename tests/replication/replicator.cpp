@@ -137,7 +137,11 @@ struct store_probe {
   unsigned unfinished_steps = 0;  // they reply at once, so only a store in memory keeps the order
 
   [[nodiscard]] bool take_step() noexcept {
-    return unfinished_steps != 0 && unfinished_steps-- != 0;
+    if (unfinished_steps == 0) {
+      return false;
+    }
+    --unfinished_steps;
+    return true;
   }
 };
 
@@ -270,6 +274,7 @@ struct planner_shard {
   }
   casty::entity_ref<Planner> spawn(const spawned_lists& lists) {
     std::vector<casty::sharded_ref<Planner>> refs;
+    refs.reserve(3);
     for (unsigned each = 0; each < 3; ++each) {
       refs.push_back(spawn_on(lists, each));
     }

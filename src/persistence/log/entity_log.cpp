@@ -249,17 +249,18 @@ void entity_log::save_note(std::string_view prefix, stored_snapshot note) const 
 }
 
 task<deletion_range> entity_log::range_to(std::uint64_t sequence, std::string_view activity) const {
-  std::optional<deletion_range> range = deletion_range::without_load(sequence);
-  if (!range) {
-    auto loading = load_oldest().outcome();
-    result<event_page> reply = co_await loading;
-    end_timed(actor_, reply);
-    range = reply ? deletion_range::after_load(*reply, sequence) : std::nullopt;
-    if (!range) {
-      (void)checked(std::move(reply), activity);  // throws
-    }
+  if (const std::optional<deletion_range> range = deletion_range::without_load(sequence)) {
+    co_return *range;
   }
-  co_return range.value();
+  auto loading = load_oldest().outcome();
+  result<event_page> reply = co_await loading;
+  end_timed(actor_, reply);
+  const std::optional<deletion_range> range =
+      reply ? deletion_range::after_load(*reply, sequence) : std::nullopt;
+  if (!range) {
+    (void)checked(std::move(reply), activity);  // throws
+  }
+  co_return range.value_or(deletion_range{0, sequence});
 }
 
 task<void> entity_log::delete_now(std::uint64_t sequence, std::string_view activity) const {

@@ -287,6 +287,7 @@ stream_entities::named_row& stream_entities::row_in_batch(std::string_view name)
   if (later != batch_.rows.end() && later->first == name) {
     return later->second;
   }
+  // NOLINTNEXTLINE(misc-const-correctness): `try_emplace` moves from it
   named_row found = find_nearest(batch_.stream, name);
   std::string key = found.name;
   named_row& stored = batch_.rows.try_emplace(later, std::move(key), std::move(found))->second;
@@ -300,7 +301,8 @@ stream_entities::named_row& stream_entities::row_in_batch(std::string_view name)
 void stream_entities::write_batch() {
   for (auto each = batch_.rows.begin(); each != batch_.rows.end();) {
     named_row& entity = each->second;
-    if (++each != batch_.rows.end() && each->second.is_new) {
+    ++each;
+    if (each != batch_.rows.end() && each->second.is_new) {
       each->second.row.next = std::exchange(entity.row.next, each->first);
     }
     write(entity);

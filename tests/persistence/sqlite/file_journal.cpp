@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -153,8 +154,8 @@ TEST_CASE_FIXTURE(stream_files, "persistence/sqlite/file_journal: only a step en
     CHECK(page.last == 5);
   };
 
-  check_step([&](auto done) { file.load_step("bob", 2, 10, done); });
-  check_step([&](auto done) { client.store().load_step(0, "alice", 2, 10, done); });
+  check_step([&](auto done) { file.load_step("bob", 2, 10, std::move(done)); });
+  check_step([&](auto done) { client.store().load_step(0, "alice", 2, 10, std::move(done)); });
 
   CHECK(plain.load("bob", 2).events.size() == 3);
   CHECK(client.load(0, "alice", 2).events.size() == 3);
