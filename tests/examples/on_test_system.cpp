@@ -184,7 +184,8 @@ TEST_CASE("examples: those whose order is drawn print the same lines under every
 
 TEST_CASE("examples: claims_program has the expected output under every seed") {
   const std::string refused =
-      ": casty: would_block: an actor cannot block on a reply; use co_await or pipe_to_self";
+      ": casty: would_block: an actor cannot block on a reply; use co_await or pipe_to_self, or in "
+      "a hosted entity, send through ctx.outbox() or make the request with ctx.call";
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     CAPTURE(seed);
     const auto lines = sorted_lines(printed_by(&claims_program::run, seed));

@@ -73,7 +73,8 @@ void end_listener(ask_state* block, bool is_abandoned) noexcept {
 void refuse_on_actors_threads() {
   if (worker::runs_several_actors()) {
     throw error(errc::would_block,
-                "an actor cannot block on a reply; use co_await or pipe_to_self");
+                "an actor cannot block on a reply; use co_await or pipe_to_self, or in a hosted "
+                "entity, send through ctx.outbox() or make the request with ctx.call");
   }
 }
 
