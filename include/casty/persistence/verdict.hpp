@@ -24,7 +24,8 @@ struct done {
 /// Converts to a `verdict`: `return casty::rejected(Refusal::not_open);`
 template <class Reason>
 struct [[nodiscard]] rejected {
-  explicit rejected(Reason given) : reason(std::move(given)) {}
+  // For a discarded temporary, g++ looks only at the attribute of the constructor.
+  [[nodiscard]] explicit rejected(Reason given) : reason(std::move(given)) {}
 
   Reason reason;
 };

@@ -146,6 +146,9 @@ class entity final : public entity_shell<Commands, Events, Parts, event_state> {
     }
     using form = typename command_plan::template form<Message>;
     actor_context<Commands>& ctx = ctx_;
+    if constexpr (copies_entity_state<form, decltype(state_)>) {
+      detail::warn<command_handler_copies_the_state<Message, decltype(state_)>>();
+    }
     if constexpr (is_ignore<handler>) {
       return outcome::same;
     } else if constexpr (!is_result<typename form::result, Commands, command_tag>) {

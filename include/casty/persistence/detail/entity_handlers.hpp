@@ -86,6 +86,21 @@ inline constexpr bool is_ignore = false;
 template <class... Parts>
 inline constexpr bool is_ignore<ignore_t<Parts...>> = true;
 
+template <class Message, class State>
+struct command_handler_copies_the_state {
+  template <class...>
+  [[deprecated("casty::on_command: the handler takes a copy of the state, so its changes are lost; "
+               "take the state by const reference, and change it with events")]]
+  static constexpr void warning() {}
+};
+
+// Passing a number or an empty class by value is ordinary style, and so is giving a coroutine its
+// own copy.
+template <class Form, class State>
+concept copies_entity_state = __is_same(typename Form::state_parameter, State) &&
+                              std::is_class_v<State> && !std::is_empty_v<State> &&
+                              !is_task<typename Form::result>;
+
 template <class Request>
 struct result_is_events_not_reply {
   template <class...>

@@ -70,14 +70,18 @@ template <class Message, class Reply, class... Fields>
 [[nodiscard]] Message entity_request(reply_to<Reply>& reply, Fields&&... fields) {
   constexpr unsigned leading = reply_at<Message>;
   constexpr unsigned trailing = sizeof...(Fields);
-  static_assert(trailing >= leading, "casty: fields before the reply_to are missing");
-  meta::argument_pack<std::make_integer_sequence<unsigned, trailing>, Fields...> pack{
-      {std::forward<Fields>(fields)}...};
-  return detail::built<Message>([&](void* storage) {
-    detail::build_request<Message>(storage, std::make_integer_sequence<unsigned, leading>{},
-                                   std::make_integer_sequence<unsigned, trailing - leading>{}, pack,
-                                   std::move(reply));
-  });
+  if constexpr (trailing < leading) {
+    fields_before_reply_to_are_missing<Message>::see();
+    __builtin_unreachable();
+  } else {
+    meta::argument_pack<std::make_integer_sequence<unsigned, trailing>, Fields...> pack{
+        {std::forward<Fields>(fields)}...};
+    return detail::built<Message>([&](void* storage) {
+      detail::build_request<Message>(storage, std::make_integer_sequence<unsigned, leading>{},
+                                     std::make_integer_sequence<unsigned, trailing - leading>{},
+                                     pack, std::move(reply));
+    });
+  }
 }
 
 // Opens an ask, and passes the request to `send`. `Sent` is `Message`, or its `shard_envelope`.
