@@ -9,6 +9,7 @@
 
 #include "casty/actor.hpp"
 #include "casty/testkit/test_system.hpp"
+#include "runtime/messaging/limited_log.hpp"
 
 namespace {
 
@@ -164,6 +165,51 @@ TEST_CASE("runtime/log: the line of a failure contains the nested causes") {
   CHECK(line_of([] { throw_with_causes(2); }).ends_with("what=step 2: step 1: int"));
   CHECK(line_of([] { throw_with_causes(20); }).ends_with("step 4: ..."));
   CHECK(line_of([] { std::throw_with_nested(std::runtime_error("a")); }).ends_with("what=a"));
+}
+
+TEST_CASE("runtime/log: a flood of restarts is counted, and hides no other exception") {
+  struct Throw {
+    std::string text;
+  };
+  Lines lines;
+  casty::testkit::test_system system(1, into(lines, casty::log_level::error));
+  const auto actor = system.spawn(behaviors::supervise(
+      behaviors::receive<casty::protocol<Throw>>(
+          [](const Throw& m) -> casty::outcome { throw std::runtime_error(m.text); }),
+      casty::one_for_one_strategy{.max_restarts = 1000}));
+
+  for (int order = 0; order < 100; ++order) {
+    actor.tell(Throw{"order " + std::to_string(order)});
+  }
+  actor.tell(Throw{"another bug"});
+  system.advance(casty::duration::seconds(11));
+  actor.tell(Throw{"order 1"});
+  system.drain();
+
+  REQUIRE(lines.size() == 13);
+  CHECK(lines[10].ends_with("what=another bug"));
+  CHECK(lines[11].ends_with("line=actor failed, it restarts count=90u"));
+  CHECK(lines[12].ends_with("what=order 1"));
+}
+
+TEST_CASE("runtime/log: a limited line is written once for each reason, up to 20 times") {
+  Lines lines;
+  casty::testkit::test_system system(1, into(lines, casty::log_level::error));
+  casty::detail::log_limit limit;
+  const auto write = [&](const std::string& reason) {
+    casty::detail::log_limited(*casty::detail::services_of(system), limit, casty::log_level::error,
+                               "failed", {{"reason", reason}});
+  };
+
+  for (const char* const each : {"status 404", "status 404", "status 500", "status 404"}) {
+    write(each);
+  }
+  CHECK(lines == Lines{"4 logged  failed reason=status 404", "4 logged  failed reason=status 500"});
+
+  for (std::string reason; reason.size() < 100;) {
+    write(reason += 'x');
+  }
+  CHECK(lines.size() == 20);
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
+#include "runtime/messaging/limited_log.hpp"
 #include "runtime/services/effect_sink.hpp"
 #include "runtime/services/system_services.hpp"
 
@@ -170,8 +171,8 @@ void record_failure(system_services& system, const cell* actor, const envelope* 
 void log_resume(system_services& system, cell* actor, const interceptor& strategy,
                 const std::exception_ptr& failure) noexcept {
   if (actor->rare->token == nullptr || strategy.outer != nullptr) {
-    system.log.write_exception("actor failed, it resumes", failure,
-                               any_ref(handle_of(actor)).path());
+    log_limited_exception(system, "actor failed, it resumes", failure,
+                          any_ref(handle_of(actor)).path());
   }
 }
 
@@ -244,7 +245,7 @@ void worker::decide(cell* actor, const std::exception_ptr& failure) noexcept {
         if (plan_restart(actor, *interceptor, failure)) {
           // One bad request must not make the good ones time out.
           actor->rare->restart->ends_for_ask = strategy->is_entity_default && !is_failed_start;
-          system.log.write_exception("actor failed, it restarts", failure, path);
+          log_limited_exception(system, "actor failed, it restarts", failure, path);
           return;
         }
         text = "actor failed too often, it stops";

@@ -24,6 +24,19 @@ void check_counts_later(worker& first) noexcept {
   first.timers.set(timer);
 }
 
+bool note_logged_reason(system_services& system, std::string_view text, logger::fields fields,
+                        std::int64_t now) noexcept try {
+  for (const log_field& each : fields) {
+    if (each.key == "reason" && each.value.type() == log_value::kind::text) {
+      return system.left_out.reasons.admit(text, each.value.text(), now,
+                                           logged_reasons::repeats::refused);
+    }
+  }
+  return false;
+} catch (const std::bad_alloc&) {
+  return false;
+}
+
 }  // namespace
 
 void leave_out(system_services& system, const counted_line& line, std::int64_t delay_ns,
@@ -47,11 +60,28 @@ void leave_out(system_services& system, log_level level, std::string_view text) 
 
 void log_limited(system_services& system, log_limit& limit, log_level level, std::string_view text,
                  logger::fields fields, std::string_view path) noexcept {
-  if (limit.allows(system.now().count())) {
+  const std::int64_t now = system.now().count();
+  const bool is_new = system.log.writes(level) && note_logged_reason(system, text, fields, now);
+  if (limit.allows(now) || is_new) {
     system.log.write(level, text, fields, path);
   } else {
     leave_out(system, level, text);
   }
+}
+
+void log_limited_exception(system_services& system, std::string_view text,
+                           const std::exception_ptr& failure, std::string_view path) noexcept try {
+  if (!system.log.writes(log_level::error)) {
+    return;
+  }
+  if (system.left_out.reasons.admit(text, text_of_exception(failure), system.now().count(),
+                                    logged_reasons::repeats::admitted)) {
+    system.log.write_exception(text, failure, path);
+  } else {
+    leave_out(system, log_level::error, text);
+  }
+} catch (const std::bad_alloc&) {
+  leave_out(system, log_level::error, text);
 }
 
 }  // namespace casty::detail

@@ -11,6 +11,7 @@
 #include <tuple>
 
 #include "runtime/services/log_sink.hpp"
+#include "runtime/services/logged_reasons.hpp"
 #include "runtime/state/cell.hpp"
 
 namespace casty::detail {
@@ -43,6 +44,7 @@ class left_out_lines {
   bool write_due(const log_sink& log, std::int64_t now) noexcept;
 
   worker_timer timer;  // of the first worker
+  logged_reasons reasons;
 
  private:
   struct count {
