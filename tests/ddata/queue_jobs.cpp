@@ -10,6 +10,7 @@
 
 #include "support/data_cluster.hpp"
 #include "support/data_versions.hpp"
+#include "support/recorded_log.hpp"
 
 namespace {
 
@@ -211,6 +212,30 @@ TEST_CASE("ddata/queue: impossible options are named, and change nothing") {
     CHECK(job.ack().get());
     CHECK_FALSE(queue.destroy().get());
   });
+}
+
+TEST_CASE("ddata/queue: the log warns once of a handle that bypasses a limit of another one") {
+  recorded_log log;
+  const auto scenario = [&](data_cluster& nodes) {
+    const auto limited = nodes[0].queue<int>("q", {.capacity = 9, .attempts_max = 3});
+    const auto plain = nodes[1].queue<int>("q");
+    (void)limited.enqueue(1).get();
+    CHECK(reserved(limited.reserve()).nack().get());
+    CHECK(plain.size().get() == 1);
+    CHECK(plain.dequeue().get() == 1);
+    CHECK(log.count("different limits") == 0);
+
+    for (int round = 0; round < 2; ++round) {
+      (void)plain.enqueue(2).get();
+      CHECK(reserved(plain.reserve()).ack().get());
+      nodes.c.run_for(11s);
+    }
+  };
+  with_data(scenario, open_in_memory, log.with(data_nodes()));
+
+  CHECK(log.count("different limits") == 2);
+  CHECK(log.has_in_field("capacity of 'q' is 9 in one handle, and not set in another"));
+  CHECK(log.has_in_field("attempts_max of 'q' is 3"));
 }
 
 }  // namespace

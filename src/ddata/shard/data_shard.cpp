@@ -17,6 +17,7 @@
 #include "ddata/shard/shard_log.hpp"
 #include "persistence/log/entity_log.hpp"
 #include "persistence/storage_host.hpp"
+#include "runtime/messaging/limited_log.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/storage/taken_by.hpp"
 
@@ -404,6 +405,12 @@ class data_shard {
       request.reply_to.tell({code_of(refused.code()), refused.what()});
       return;
     }
+    for (const std::string& each : current_->state.limits().take_differences()) {
+      detail::log_limited(*detail::services_of(ctx_.system()), limits_log_, log_level::warning,
+                          "the handles of a queue have different limits, and each obeys only its "
+                          "own; create them with the same options",
+                          {{"type", settings_->type}, {"reason", each}});
+    }
     reply_when_confirmed(std::move(request.reply_to), std::move(replies));
   }
 
@@ -531,6 +538,7 @@ class data_shard {
   bool has_had_batch_ = false;  // until then, the shard does not fix `num_shards` in the journal
   duration now_;                // of the last `catch_up`
   duration reviews_at_ = duration::max();
+  detail::log_limit limits_log_;
 };
 
 }  // namespace

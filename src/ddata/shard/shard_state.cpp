@@ -86,6 +86,9 @@ std::string shard_state::run(const batch_view& batch, std::string& replies) {
       rest.remove_prefix(offset + reader.last_bytes().size());
     } else {
       claims_.apply(batch.session, selection, operation, terms, replies);
+      if (!batch.is_replayed) {
+        limits_.note(selection.id, operation, terms.limit);
+      }
     }
   }
   if (!stored.empty()) {

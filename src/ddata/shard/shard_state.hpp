@@ -12,6 +12,7 @@
 
 #include "ddata/shard/claim_table.hpp"
 #include "ddata/shard/key_tables.hpp"
+#include "ddata/shard/queue_limits.hpp"
 
 namespace casty::ddata {
 
@@ -89,6 +90,7 @@ class shard_state {
   }
   [[nodiscard]] const claim_table& claims() const noexcept { return claims_; }
   [[nodiscard]] const feed& subscriptions() const noexcept { return feed_; }
+  [[nodiscard]] queue_limits& limits() noexcept { return limits_; }
   /// About the size of the keys and values.
   [[nodiscard]] std::size_t data_bytes() const noexcept {
     return keys_.bytes() + claims_.bytes() + feed_.bytes();
@@ -117,6 +119,7 @@ class shard_state {
   std::map<session_id, session_state> sessions_;
   shard_time stored_time_;
   shard_time now_;
+  queue_limits limits_;
 };
 
 }  // namespace casty::ddata
