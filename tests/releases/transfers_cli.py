@@ -8,6 +8,7 @@ import contextlib
 import json
 import os
 import shutil
+import signal
 import sqlite3
 import subprocess
 import sys
@@ -309,6 +310,60 @@ class Transfers(ServiceTest):
 
         self.assertEqual(json.loads(self.finish(repeated).stdout)["id"], first)
         self.assertEqual([each.name for each in self.folder.glob("archive*")], ["archive"])
+
+    def temporary_folder(self):
+        folder = self.folder / "temporary"
+        folder.mkdir()
+        self.environment["TMPDIR"] = str(folder)
+        return folder
+
+    def test_no_signal_leaves_the_copy_of_a_file(self):
+        self.exported()
+        folder = self.temporary_folder()
+        # The command cannot end by itself, because its output is a full pipe.
+        ends = os.pipe2(os.O_NONBLOCK)
+        for each in ends:
+            self.addCleanup(os.close, each)
+        os.write(ends[1], bytes(1 << 24))
+        os.set_blocking(ends[1], True)
+        words = [self.tool, "journal", "tail", "--file", self.folder / "archive"]
+
+        for number in (signal.SIGTERM, signal.SIGUSR1, signal.SIGKILL):
+            command = subprocess.Popen(
+                words, env=self.environment, stdout=ends[1], start_new_session=True
+            )
+            self.addCleanup(command.kill)
+            wait_until("the copy exists", lambda: list(folder.glob("*/journal")))
+            os.killpg(command.pid, number)
+
+            self.assertEqual(command.wait(TIMEOUT), -number)
+            wait_until("the copy is removed", lambda: not os.listdir(folder))
+
+    def test_the_file_of_an_interrupted_export_stays_only_while_the_node_writes_it(self):
+        service = Service(self, "pinned", nodes=2).start(nodes=[0])
+        folder = self.temporary_folder()
+        for line in ("preparing the shards", "already"):
+            command = self.begin("cluster", "export", "-")
+            self.assertIn(line, command.stderr.readline())
+            command.terminate()
+            self.finish(command, -signal.SIGTERM)
+        self.assertTrue(os.listdir(folder))
+
+        service.start(nodes=[1])
+
+        wait_until("the archive is removed", lambda: not os.listdir(folder))
+        self.assertIsNone(service.json("status")["transfer"]["failure"])
+
+    def test_the_death_of_the_node_leaves_no_file_of_an_export_to_a_pipe(self):
+        service = Service(self, "pinned", nodes=2).start(nodes=[0])
+        folder = self.temporary_folder()
+        command = self.begin("cluster", "export", "-")
+        self.assertEqual(command.stderr.readline(), "preparing the shards\n")
+
+        service.kill()
+
+        self.finish(command, 1)
+        self.assertEqual(os.listdir(folder), [])
 
     def test_a_command_fails_when_its_node_dies_and_can_be_repeated(self):
         service, command = self.waiting_export()

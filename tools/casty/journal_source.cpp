@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <stdexcept>
 #include <string_view>
 #include <system_error>
@@ -13,6 +14,7 @@
 
 #include <boost/json/parse.hpp>
 
+#include "cleanup_guard.hpp"
 #include "node_client.hpp"
 #include "observe/journal_views.hpp"
 #include "persistence/sqlite/store.hpp"
@@ -34,6 +36,7 @@ struct temporary_folder {
     if (::mkdtemp(path.data()) == nullptr) {
       fail_journal(path);
     }
+    guard.emplace([this] { filesystem::remove_all(path); });
   }
   temporary_folder(const temporary_folder&) = delete;
   temporary_folder& operator=(const temporary_folder&) = delete;
@@ -43,6 +46,7 @@ struct temporary_folder {
   }
 
   std::string path = filesystem::temp_directory_path() / "casty-journal-XXXXXX";
+  std::optional<cleanup_guard> guard;
 };
 
 // Opening a journal applies its log and may migrate it, so only a copy stays untouched. The lock

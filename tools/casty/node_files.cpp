@@ -1,11 +1,13 @@
 #include "node_files.hpp"
 
 #include <cerrno>
+#include <chrono>
 #include <cstdlib>
 #include <fstream>
 #include <iostream>
 #include <stdexcept>
 #include <system_error>
+#include <thread>
 #include <vector>
 
 #include <fcntl.h>
@@ -51,9 +53,30 @@ bool make_own_folder(const std::string& folder) {
          found.st_uid == ::geteuid() && (found.st_mode & (S_IRWXG | S_IRWXO)) == 0;
 }
 
+bool is_transferring(const node_client& node) {
+  try {
+    return node.status().at("is_transferring").as_bool();
+  } catch (const std::exception&) {
+    return false;  // the node has ended
+  }
+}
+
+// The node continues the transfer of an interrupted command. A repeated command takes the lock,
+// and with it the duty to remove the folder.
+void remove_after_transfer(const node_client& node, const std::string& folder) {
+  while (is_transferring(node) && fs::exists(folder)) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(500));
+  }
+  const int lock = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (::flock(lock, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) {
+    fs::remove_all(folder);
+  }
+}
+
 }  // namespace
 
-node_files::node_files(const node_client& node) : process_(std::to_string(node.process())) {
+node_files::node_files(const node_client& node)
+    : node_(node), process_(std::to_string(node.process())) {
   std::error_code unreadable;
   if (const std::string root = "/proc/" + process_ + "/root"; fs::is_directory(root, unreadable)) {
     root_ = root;
@@ -63,9 +86,25 @@ node_files::node_files(const node_client& node) : process_(std::to_string(node.p
 node_files::~node_files() {
   std::error_code ignored;
   if (!staging_.empty()) {
-    fs::remove_all(root_ + staging_, ignored);
+    fs::remove_all(own_staging_, ignored);
   }
   ::close(staging_lock_);
+  ::close(staging_parent_);
+}
+
+void node_files::open_staging(const std::string& parent, const std::string& name) {
+  staging_parent_ = ::open((root_ + parent).c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC);
+  own_staging_ =
+      (root_.empty() ? parent : "/proc/self/fd/" + std::to_string(staging_parent_)) + name;
+  staging_lock_ = ::open(own_staging_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (::flock(staging_lock_, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+    throw std::runtime_error("another command passes a file to or from this node");
+  }
+  staging_ = parent + name;
+  guard_.emplace([this] {
+    ::flock(staging_lock_, LOCK_UN);  // both processes share this lock
+    remove_after_transfer(node_, own_staging_);
+  });
 }
 
 bool node_files::shares(const fs::path& path) const {
@@ -80,15 +119,12 @@ std::string node_files::staged_path() {
   const char* const chosen = std::getenv("TMPDIR");  // NOLINT(concurrency-mt-unsafe): only reads
   std::error_code unknown;
   const std::string working = fs::read_symlink("/proc/" + process_ + "/cwd", unknown);
+  const std::string name = "/casty-transfer-" + process_;
   for (const std::string& each : {std::string(chosen == nullptr ? "" : chosen),
                                   std::string("/var/tmp"), std::string("/tmp"), working}) {
-    const std::string folder = each + "/casty-transfer-" + process_;
+    const std::string folder = each + name;
     if (staging_.empty() && each.starts_with('/') && make_own_folder(root_ + folder)) {
-      staging_lock_ = ::open((root_ + folder).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-      if (::flock(staging_lock_, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
-        throw std::runtime_error("another command passes a file to or from this node");
-      }
-      staging_ = folder;
+      open_staging(each, name);
     }
   }
   if (staging_.empty()) {
@@ -138,6 +174,7 @@ void node_files::fetch(const std::string& written, const std::string& path) cons
   }
   try {
     const casty::sqlite::unfinished_file copy(path);
+    const cleanup_guard guard([&copy] { fs::remove(copy.path()); });
     std::ofstream target(copy.path(), std::ios::binary);
     copy_bytes(source, written, target, path);
     copy.publish();

@@ -6,8 +6,10 @@
 #pragma once
 
 #include <filesystem>
+#include <optional>
 #include <string>
 
+#include "cleanup_guard.hpp"
 #include "node_client.hpp"
 
 namespace tool {
@@ -19,7 +21,7 @@ class node_files {
   explicit node_files(const node_client& node);
   node_files(const node_files&) = delete;
   node_files& operator=(const node_files&) = delete;
-  /// Removes the files that it has passed. Those of an interrupted command stay until the next one.
+  /// Removes the files that it has passed. After a signal, they stay while the node uses them.
   ~node_files();
 
   /// Returns the path at which the node shall write the file that belongs at `path`.
@@ -34,12 +36,17 @@ class node_files {
   [[nodiscard]] bool shares(const std::filesystem::path& path) const;
   /// Returns a new path in a folder that both processes can use, as the node sees it.
   [[nodiscard]] std::string staged_path();
+  void open_staging(const std::string& parent, const std::string& name);
 
+  const node_client& node_;
   std::string root_;     // of the node; empty: unknown
   std::string staging_;  // empty until it is needed
   std::string process_;
+  std::string own_staging_;  // the same folder, by a path that outlives the node
+  int staging_parent_ = -1;
   int staging_lock_ = -1;
   unsigned staged_files_ = 0;
+  std::optional<cleanup_guard> guard_;
 };
 
 }  // namespace tool
