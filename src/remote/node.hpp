@@ -163,6 +163,8 @@ class node final : public detail::remote_node,
   [[nodiscard]] traffic_counts traffic();
   /// Whether messages of actors take seconds to a peer, or do not arrive. On the network's thread.
   [[nodiscard]] bool has_bad_link(const std::string& address);
+  /// On the network's thread.
+  [[nodiscard]] net::link_problems link_problems() const { return endpoint_.problems(); }
   /// @thread  Any.
   [[nodiscard]] peer_crashes& crashes() noexcept { return crashes_; }
 

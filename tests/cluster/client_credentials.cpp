@@ -17,6 +17,7 @@
 #include <doctest/doctest.h>
 
 #include "casty/observe/observer.hpp"
+#include "casty/runtime/metrics.hpp"
 #include "support/certificates.hpp"
 #include "support/loopback_members.hpp"
 #include "support/tls_node.hpp"
@@ -327,6 +328,20 @@ TEST_CASE("cluster/client: a client opens no listening socket") {
 
   CHECK(of_member > 0);
   CHECK(listening_sockets() == of_member);
+}
+
+TEST_CASE("cluster/client: members and clients have the metrics of their certificates") {
+  Member member({.tls = tls_of("ours/node")});
+  cluster_client client(member.client({.tls = tls_of("ours/web")}));
+
+  for (const auto& each : {casty::metrics_of(member.node()), casty::metrics_of(client)}) {
+    const auto days_of = [&](const char* role) {
+      return each.value_of("casty_certificate_expiry_seconds", {{"certificate", role}}) / 86'400;
+    };
+    CHECK(days_of("node") == doctest::Approx(365).epsilon(0.01));
+    CHECK(days_of("authority") == doctest::Approx(3650).epsilon(0.01));
+    CHECK(each.find("casty_certificate_renewal_due") != nullptr);
+  }
 }
 
 }  // namespace

@@ -38,6 +38,8 @@ FAULTS = {
     "CopyWasRepaired": ("warning", "replication_repaired_copies_total" + TYPE, 0, 1),
     "CopyIsDamaged": ("critical", "replication_damaged_copies" + TYPE, 0, 1),
     "ClockIsWrong": ("warning", "cluster_wrong_clocks{}", 0, 1),
+    "CertificateExpires": ("warning", 'certificate_renewal_due{certificate="authority"}', 0, 1),
+    "CertificateExpired": ("critical", 'certificate_expiry_seconds{certificate="node"}', 60, 0),
     "RemindersLate": ("warning", "entities_late" + TYPE, 0, 1),
     "DeliveriesPileUp": ("warning", "deliveries_open" + TYPE, 1000, 1001),
     "PoisonMessages": ("warning", "poison_messages" + TYPE, 0, 1),

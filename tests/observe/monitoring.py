@@ -235,7 +235,9 @@ class Prometheus(ObserverTest):
         for name in re.findall(r"^# TYPE casty_(\w+)", metrics, re.MULTILINE):
             self.assertIn(f"`{name}`", manual)
         # Only a node with performers has metrics of calls, so call_runner_processes.py checks them.
-        self.assertLessEqual(set(re.findall(r"casty_(?!call)\w+", RULES.read_text())), known)
+        # Those of certificates need TLS: see client_credentials.cpp.
+        used = re.findall(r"casty_(?!call|certificate)\w+", RULES.read_text())
+        self.assertLessEqual(set(used), known)
 
         port = self.start_prometheus(node)
 

@@ -260,6 +260,23 @@ groups:
         annotations:
           summary: "Calls {{ $labels.call }} of {{ $labels.entity_type }} have reached their time limit. The log has the reason."
 
+      # The node chooses the threshold, because it depends on the lifetime of the certificate.
+      - alert: CastyCertificateExpires
+        expr: >-
+          casty_certificate_renewal_due > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} must be renewed. casty top shows the time that is left."
+
+      - alert: CastyCertificateExpired
+        expr: >-
+          casty_certificate_expiry_seconds <= 0
+        for: 0m
+        labels: {severity: critical}
+        annotations:
+          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} has expired, so new connections fail. Renew it without a restart."
+
       - alert: CastyDataOperationsPileUp
         expr: >-
           casty_data_operations_open > 50000

@@ -7,9 +7,11 @@
 
 #include <sys/resource.h>
 
+#include "cluster/node/credential_report.hpp"
 #include "cluster/node/store_options.hpp"
 #include "consensus/threaded_store.hpp"
 #include "persistence/postgres/open_journal.hpp"
+#include "runtime/services/system_services.hpp"
 
 namespace casty::cluster {
 
@@ -29,7 +31,8 @@ std::string bind(net::tcp_transport& network, const cluster_options& options) {
 }
 
 std::unique_ptr<net::tls_transport> tls_over(net::tcp_transport& below, const logger& log,
-                                             const cluster_options& options) {
+                                             const cluster_options& options,
+                                             credential_report& report) {
   if (!options.tls) {
     return nullptr;
   }
@@ -40,7 +43,8 @@ std::unique_ptr<net::tls_transport> tls_over(net::tcp_transport& below, const lo
           [log](std::string_view reason) {
             log.error("new certificates cannot be used, the old ones stay", {{"reason", reason}});
           },
-      .warn = [log](std::string_view event) { log.warning("certificates", {{"event", event}}); }};
+      .warn = [log](std::string_view event) { log.warning("certificates", {{"event", event}}); },
+      .checked = [&report](const net::certificate_status& status) { report.update(status); }};
   return std::make_unique<net::tls_transport>(below, files, hooks);
 }
 
@@ -69,7 +73,8 @@ socket_platform::socket_platform(const logger& log, const cluster_options& optio
                                      }}),
       listens_at_(listens ? bind(tcp_, options) : std::string()),
       poll_pause_max_(poll_pause_max(options.required_quorum)),
-      tls_(tls_over(tcp_, log, options)) {
+      credentials_(std::make_shared<credential_report>(options)),
+      tls_(tls_over(tcp_, log, options, *credentials_)) {
 #ifdef CASTY_HAS_POSTGRES
   // The storage is opened only after the wait for `required_quorum`.
   if (options.storage.starts_with("postgres")) {
@@ -79,6 +84,12 @@ socket_platform::socket_platform(const logger& log, const cluster_options& optio
   if (std::unique_ptr<consensus::store_client> client = connect_to_store(options)) {
     store_ = std::make_unique<consensus::threaded_store>(std::move(client), tcp_);
   }
+}
+
+socket_platform::socket_platform(actor_system& system, const cluster_options& options,
+                                 net::name_lookup look_up, bool listens)
+    : socket_platform(system.log(), options, std::move(look_up), listens) {
+  enlist(detail::services_of(system)->measures.sources, credentials_);
 }
 
 net::transport& socket_platform::transport() noexcept {

@@ -23,12 +23,17 @@ namespace casty::cluster {
 /// spend their time on these polls.
 [[nodiscard]] duration poll_pause_max(std::size_t required_quorum) noexcept;
 
+class credential_report;
+
 class socket_platform final : public remote::node_platform {
  public:
   /// Binds the port of the node, and connects to the store of its agreed log.
   ///
   /// @throws  `casty::error` with unavailable.
   socket_platform(const logger& log, const cluster_options& options,
+                  net::name_lookup look_up = net::look_up_name, bool listens = true);
+  /// The same, and adds the state of the credentials to the metrics and findings of the system.
+  socket_platform(actor_system& system, const cluster_options& options,
                   net::name_lookup look_up = net::look_up_name, bool listens = true);
 
   [[nodiscard]] net::transport& transport() noexcept override;
@@ -48,6 +53,7 @@ class socket_platform final : public remote::node_platform {
   net::tcp_transport tcp_;
   std::string listens_at_;
   duration poll_pause_max_;
+  std::shared_ptr<credential_report> credentials_;
   std::unique_ptr<net::tls_transport> tls_;
   std::unique_ptr<consensus::log_store> store_;
   std::optional<net::network_thread> running_;

@@ -7,6 +7,7 @@
 #include "net/peer/connection.hpp"
 #include "net/peer/frame.hpp"
 #include "net/transport/host_and_port.hpp"
+#include "net/transport/tls_refusal.hpp"
 
 namespace casty::net {
 
@@ -204,6 +205,7 @@ void channel::connected(const authenticated_peer& remote) {
     throw error(errc::corrupt, "the peer claims to have received messages that were never sent");
   }
   wait_ = {};
+  problem_ = {};
   if (!std::exchange(is_moving_, false) && !is_shut_) {
     endpoint_.events().connected(address_, lane_);
   }
@@ -246,6 +248,28 @@ void channel::on_peer_restarted(std::uint64_t run) {
   }
 }
 
+// With the other reasons, another program may have taken the address of a peer that is gone.
+void channel::refused(const refusal& refusal) {
+  const refusal_reason reason = refusal.reason;
+  note_problem(refusal.detail,
+               reason == refusal_reason::secret_expected ||
+                   reason == refusal_reason::secret_wrong || reason == refusal_reason::not_named ||
+                   reason == refusal_reason::version);
+}
+
+// Some attempts end before their refusal arrives, so a refusal outlasts other failures for a
+// while. A closed port shows at once that the peer does not run.
+void channel::note_problem(std::string_view reason, bool is_refusal) {
+  constexpr duration refusal_lifetime = duration::seconds(10);
+  constexpr std::size_t reason_bytes_max = 400;
+  const duration now = endpoint_.used_transport().now();
+  if (is_refusal || !problem_.is_refusal || reason == connection_refused ||
+      now - problem_at_ >= refusal_lifetime) {
+    problem_ = {std::string(reason.substr(0, reason_bytes_max)), is_refusal};
+    problem_at_ = now;
+  }
+}
+
 void channel::broken(std::string_view reason) {
   connection_ = nullptr;
   is_moving_ = false;
@@ -261,6 +285,7 @@ void channel::failed(std::string_view reason) {
   if (is_shut_) {
     return;
   }
+  note_problem(reason, is_tls_refusal(reason));
   const duration wait_max = reconnect_delay_max();
   wait_ = std::clamp(wait_ + wait_, std::min(endpoint_.options().reconnect_delay_min, wait_max),
                      wait_max);

@@ -40,6 +40,8 @@ class channel final {
   }
   [[nodiscard]] const ack_delay& delay() const noexcept { return delay_; }
   [[nodiscard]] bool is_idle() const noexcept { return unacknowledged_.messages() == 0; }
+  /// Its reason is empty while the channel is connected.
+  [[nodiscard]] const link_problem& problem() const noexcept { return problem_; }
 
   /// Stores a message. `send` sends all stored messages.
   [[nodiscard]] bool put(byte_view message);
@@ -62,6 +64,7 @@ class channel final {
   void connected(const authenticated_peer& remote);
   void acknowledged(std::uint64_t received);
   void take(wire::byte_buffer& out, std::size_t bytes) { unacknowledged_.take(out, bytes); }
+  void refused(const refusal& refusal);
   void broken(std::string_view reason);
   // Called by the limiter of attempts.
   void call_after(duration delay);
@@ -77,6 +80,7 @@ class channel final {
   void called(std::unique_ptr<stream> made, std::string_view reason);
   void reset_session(std::uint64_t run);
   void failed(std::string_view reason);
+  void note_problem(std::string_view reason, bool is_refusal);
   void notify_drained();
 
   endpoint& endpoint_;
@@ -91,6 +95,8 @@ class channel final {
   std::unique_ptr<operation> calling_;
   std::unique_ptr<operation> waiting_;
   duration wait_ = {};
+  link_problem problem_;
+  duration problem_at_ = {};
   std::uint16_t version_ = 0;
   bool has_refused_ = false;  // a message, because the buffer was full
   bool is_moving_ = false;    // to the peer's connection, which causes no events

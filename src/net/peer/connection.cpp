@@ -274,6 +274,7 @@ void connection::take_from_called(const frame& incoming) {
     return;
   }
   if (calling_->refused()) {
+    channel_->refused(*calling_->refused());
     refuse(channel_->address(), *calling_->refused());
     return;
   }

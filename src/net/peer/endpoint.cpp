@@ -95,6 +95,19 @@ std::size_t endpoint::unacknowledged_bytes_to(const std::string& address, lane l
   return found == channels_.end() ? 0 : found->second->unacknowledged_bytes();
 }
 
+link_problems endpoint::problems() const {
+  link_problems found;
+  for (const auto& [key, each] : channels_) {
+    const auto& [address, used_lane] = key;
+    const link_problem& problem = each->problem();
+    if (!problem.reason.empty() && (used_lane != lane::user || is_chosen(address)) &&
+        (problem.is_refusal || !found.contains(address))) {
+      found[address] = problem;
+    }
+  }
+  return found;
+}
+
 duration endpoint::delay_to(const std::string& address, lane lane) {
   const auto found = channels_.find({address, lane});
   return found == channels_.end() ? duration()

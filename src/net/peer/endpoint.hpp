@@ -29,6 +29,7 @@
 #include "net/peer/attempt_limiter.hpp"
 #include "net/peer/handshake.hpp"
 #include "net/peer/identity.hpp"
+#include "net/peer/link_problem.hpp"
 #include "net/peer/resend_buffer.hpp"
 #include "net/transport/transport.hpp"
 
@@ -153,6 +154,8 @@ class endpoint {
     return unacknowledged_bytes_ / 2 > options_.unacknowledged_bytes_max;
   }
   [[nodiscard]] std::size_t unacknowledged_bytes_to(const std::string& address, lane lane) const;
+  /// Of the members and chosen addresses to which this node tries to connect.
+  [[nodiscard]] link_problems problems() const;
   /// See `ack_delay`.
   [[nodiscard]] duration delay_to(const std::string& address, lane lane);
   /// Drops all messages to this address, and closes the connections that they use. Reports only

@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "net/transport/certificate_status.hpp"
 #include "net/transport/transport.hpp"
 
 namespace casty::net {
@@ -32,6 +33,8 @@ struct tls_hooks {
   std::function<void(std::string_view event)> warn = {};
   /// Seconds since 1970, to check whether certificates are valid. Empty: the clock of the machine.
   std::function<std::int64_t()> wall_clock_seconds = {};
+  /// Called at the start, and then every 10 s.
+  std::function<void(const certificate_status&)> checked = {};
 };
 
 class tls_context;
@@ -41,7 +44,8 @@ class tls_context;
 /// certificate of the peer with a host. Sessions are not resumed.
 ///
 /// The files are checked for each new connection and every 10 s, and read again if they have
-/// changed. Then open connections end if the certificate of their peer is no longer valid.
+/// changed. Then open connections end if the certificate of their peer is no longer trusted. Its
+/// expiry ends them only if the change revokes some certificate.
 class tls_transport final : public transport {
  public:
   /// @param below  Must outlive this transport, with its streams and operations.

@@ -1,5 +1,6 @@
 #include "net/transport/tls_context.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstring>
@@ -12,10 +13,12 @@
 #include <sys/stat.h>
 
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
 
 #include "casty/core/error.hpp"
+#include "core/error_detail.hpp"
 #include "net/transport/tls_refusal.hpp"
 
 namespace casty::net {
@@ -43,16 +46,16 @@ constexpr std::array key_exchange_groups{"X25519", "P-256", "P-384", "P-521"};
 int no_password(char*, int, int, void*) { return -1; }
 
 // The subject as in RFC 2253, which escapes everything that is not plain text.
-std::string subject_of(const X509* certificate) {
+std::string subject_of(const X509* certificate, const char* if_unnamed = "the peer") {
   const memory_ptr text(BIO_new(BIO_s_mem()));
   if (certificate == nullptr || text == nullptr ||
       X509_NAME_print_ex(text.get(), X509_get_subject_name(certificate), 0, XN_FLAG_RFC2253) < 0) {
-    return "the peer";
+    return if_unnamed;
   }
   char* begin = nullptr;
   const long size = BIO_get_mem_data(text.get(), &begin);
   const std::string name(begin, size > 0 ? static_cast<std::size_t>(size) : 0);
-  return name.empty() ? "the peer" : "'" + name.substr(0, subject_max) + "'";
+  return name.empty() ? if_unnamed : "'" + name.substr(0, subject_max) + "'";
 }
 
 std::string reason_of(int failed) {
@@ -92,6 +95,18 @@ int ignore_crl_dates(int is_good, X509_STORE_CTX* store) noexcept {
     return 1;
   }
   return is_good;
+}
+
+// The handshake of an open connection has checked the dates. OpenSSL continues with its other
+// checks after a callback has overridden an error.
+int ignore_all_dates(int is_good, X509_STORE_CTX* store) noexcept {
+  const int failure = X509_STORE_CTX_get_error(store);
+  if (is_good == 0 &&
+      (failure == X509_V_ERR_CERT_HAS_EXPIRED || failure == X509_V_ERR_CERT_NOT_YET_VALID)) {
+    X509_STORE_CTX_set_error(store, X509_V_OK);
+    return 1;
+  }
+  return ignore_crl_dates(is_good, store);
 }
 
 // OpenSSL selects a list by the name of its issuer, and by a key identifier that a list may lack.
@@ -241,6 +256,36 @@ context_ptr read(const tls_options& files) {
   return made;
 }
 
+// Two authorities may use the same number.
+std::multiset<std::string> revoked_serial_numbers(const std::string& crl_file) {
+  using list_ptr = std::unique_ptr<X509_CRL, ended_by<X509_CRL_free>>;
+  std::multiset<std::string> numbers;
+  if (crl_file.empty()) {
+    return numbers;
+  }
+  const memory_ptr file(BIO_new_file(crl_file.c_str(), "r"));
+  require(file != nullptr, crl_file, "cannot read a list of revoked certificates");
+  while (const list_ptr list{PEM_read_bio_X509_CRL(file.get(), nullptr, no_password, nullptr)}) {
+    const STACK_OF(X509_REVOKED)* const entries = X509_CRL_get_REVOKED(list.get());
+    for (int at = 0; at < sk_X509_REVOKED_num(entries); ++at) {
+      const ASN1_INTEGER* const number =
+          X509_REVOKED_get0_serialNumber(sk_X509_REVOKED_value(entries, at));
+      numbers.emplace(reinterpret_cast<const char*>(ASN1_STRING_get0_data(number)),
+                      static_cast<std::size_t>(ASN1_STRING_length(number)));
+    }
+  }
+  ERR_clear_error();  // the end of the file
+  return numbers;
+}
+
+// 0 for a malformed time. Peers refuse such a certificate like an expired one.
+std::int64_t seconds_between(const ASN1_TIME* from, const ASN1_TIME* to) noexcept {
+  int days = 0;
+  int seconds = 0;
+  return ASN1_TIME_diff(&days, &seconds, from, to) == 1 ? days * certificate_expiry::day + seconds
+                                                        : 0;
+}
+
 }  // namespace
 
 std::string openssl_error() {
@@ -261,7 +306,12 @@ tls_context::tls_context(tls_options files, tls_hooks hooks)
 // The stamps are taken first, so that a file that changes during the reload is read again.
 void tls_context::reload() {
   tried_ = stamps_now();
-  read_ = read(files_);
+  context_ptr made = read(files_);
+  std::multiset<std::string> revoked = revoked_serial_numbers(files_.crl_file);
+  has_new_revocation_ = !std::ranges::includes(revoked_, revoked);
+  revoked_ = std::move(revoked);
+  read_ = std::move(made);
+  reload_failure_.clear();
   loaded_ = tried_;
   warned_at_ = 0;
   for (verified_connection* each : std::vector(open_.begin(), open_.end())) {
@@ -278,6 +328,7 @@ void tls_context::reload_if_changed() {
   try {
     reload();
   } catch (const error& unusable) {
+    reload_failure_ = detail::detail_of(unusable);
     if (hooks_.report && is_first_attempt) {
       hooks_.report(unusable.what());
     }
@@ -289,40 +340,61 @@ std::int64_t tls_context::wall_clock_seconds() const {
 }
 
 // The chain ends at the authority that has signed this node. Other ones in `ca` may be old.
-void tls_context::check_expiry() {
-  constexpr std::int64_t day = 86'400;
-  constexpr std::int64_t warn_before = 30 * day;
-  const std::int64_t now = wall_clock_seconds();
+std::vector<certificate_expiry> tls_context::own_chain(std::int64_t now) const {
   const time_ptr today(ASN1_TIME_set(nullptr, now));
   const verification_ptr chain(X509_STORE_CTX_new());
   STACK_OF(X509)* intermediates = nullptr;
   SSL_CTX_get0_chain_certs(read_.get(), &intermediates);
-  if (!hooks_.warn || now - warned_at_ < day || today == nullptr ||
-      chain == nullptr ||
+  if (today == nullptr || chain == nullptr ||
       X509_STORE_CTX_init(chain.get(), SSL_CTX_get_cert_store(read_.get()),
                           SSL_CTX_get0_certificate(read_.get()), intermediates) != 1) {
-    return;
+    return {};
   }
   X509_STORE_CTX_set_time(chain.get(), 0, now);
-  (void)X509_verify_cert(chain.get());  // it builds the chain before it checks the dates
-  ERR_clear_error();
+  X509_STORE_CTX_set_verify_cb(chain.get(), ignore_all_dates);  // a failure may cut the chain
+  (void)X509_verify_cert(chain.get());
   STACK_OF(X509)* const certificates = X509_STORE_CTX_get0_chain(chain.get());
+  std::vector<certificate_expiry> found;
   for (int at = 0; at < sk_X509_num(certificates); ++at) {
-    int days = 0;
-    int seconds = 0;
-    if (ASN1_TIME_diff(&days, &seconds, today.get(),
-                       X509_get0_notAfter(sk_X509_value(certificates, at))) != 1) {
-      continue;
-    }
-    if (const std::int64_t left = days * day + seconds; left < warn_before) {
+    X509* const each = sk_X509_value(certificates, at);
+    const ASN1_TIME* const end = X509_get0_notAfter(each);
+    found.push_back({at == 0                          ? certificate_role::node
+                     : X509_self_signed(each, 0) == 1 ? certificate_role::authority
+                                                      : certificate_role::intermediate,
+                     subject_of(each, ""), seconds_between(today.get(), end),
+                     seconds_between(X509_get0_notBefore(each), end)});
+  }
+  ERR_clear_error();
+  return found;
+}
+
+void tls_context::check_expiry() {
+  if (!hooks_.warn && !hooks_.checked) {
+    return;
+  }
+  const std::int64_t now = wall_clock_seconds();
+  const certificate_status status{own_chain(now), reload_failure_};
+  if (hooks_.checked) {
+    hooks_.checked(status);
+  }
+  const bool has_expired = std::ranges::any_of(status.chain, &certificate_expiry::has_expired);
+  if (!hooks_.warn || (now - warned_at_ < certificate_expiry::day && has_expired == had_expired_)) {
+    return;
+  }
+  had_expired_ = has_expired;
+  for (const certificate_expiry& each : status.chain) {
+    if (each.is_due()) {
       warned_at_ = now;
-      hooks_.warn((at == 0 ? "" : "the authority of ") + files_.certificate_file +
-                  (left > 0 ? " expires in " + std::to_string(days) + " days"
-                            : ": the certificate has expired, and other nodes refuse it"));
+      hooks_.warn((each.role == certificate_role::node ? "" : "the authority of ") +
+                  files_.certificate_file +
+                  (each.has_expired() ? ": the certificate has expired, and other nodes refuse it"
+                                      : " expires in " + each.time_left()));
     }
   }
 }
 
+// A renewal must not end a connection that its peer cannot open again. But a revocation names the
+// current certificate of a peer, while the connection may stem from an earlier, expired one.
 std::optional<std::string> tls_context::objection_to(const SSL& session) {
   const certificate_ptr peer(SSL_get1_peer_certificate(&session));
   const verification_ptr store(X509_STORE_CTX_new());
@@ -334,7 +406,8 @@ std::optional<std::string> tls_context::objection_to(const SSL& session) {
     return "OpenSSL cannot verify the certificate of a peer: " + openssl_error();
   }
   X509_STORE_CTX_set_time(store.get(), 0, wall_clock_seconds());
-  X509_STORE_CTX_set_verify_cb(store.get(), ignore_crl_dates);
+  X509_STORE_CTX_set_verify_cb(store.get(),
+                               has_new_revocation_ ? ignore_crl_dates : ignore_all_dates);
   if (X509_verify_cert(store.get()) == 1) {
     return std::nullopt;
   }

@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include <openssl/ssl.h>
 
@@ -44,7 +45,7 @@ class tls_context {
   void reload();
   /// Also repeats a failed attempt, which may only have lacked a file descriptor.
   void reload_if_changed();
-  /// Warns once a day, from 30 days before the certificate of this node expires.
+  /// Reports the status of the certificates, and warns once a day while a renewal is due.
   void check_expiry();
   /// Makes a session for one side of a connection, from the current files.
   ///
@@ -78,6 +79,7 @@ class tls_context {
   [[nodiscard]] static stamp stamp_of(const std::string& file) noexcept;
   [[nodiscard]] stamps stamps_now() const noexcept;
   [[nodiscard]] std::int64_t wall_clock_seconds() const;
+  [[nodiscard]] std::vector<certificate_expiry> own_chain(std::int64_t now) const;
 
   tls_options files_;
   tls_hooks hooks_;
@@ -86,6 +88,10 @@ class tls_context {
   std::unique_ptr<SSL_CTX, ended_by<SSL_CTX_free>> read_;  // shared with its sessions
   std::set<verified_connection*> open_;
   std::int64_t warned_at_ = 0;  // that the certificate expires
+  bool had_expired_ = false;    // at that time
+  std::string reload_failure_;
+  std::multiset<std::string> revoked_;  // serial numbers
+  bool has_new_revocation_ = false;     // in the last reload
 };
 
 }  // namespace casty::net

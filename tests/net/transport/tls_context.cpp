@@ -35,7 +35,7 @@ struct replaceable_files : certificates {
   replaceable_files() {
     make_ca("ours");
     make_ca("theirs");
-    make_node("ours", "a", "--host a --days 40");
+    make_node("ours", "a", "--host a --days 140");
     make_node("ours", "b", "--host b");
     make_node("ours", "c", "--host c");
     revoke("ours");
@@ -52,14 +52,23 @@ struct replaceable_files : certificates {
 
 /// A node that records its warnings.
 struct warned_node {
-  warned_node(fabric& network, const std::string& name, const tls_options& files)
-      : plain(network, name + ":1"),
+  warned_node(fabric& network, const std::string& name, const tls_options& files,
+              double days = 0)
+      : days_ahead(days),
+        plain(network, name + ":1"),
         secure(plain, files,
-               {.warn = [this](std::string_view event) { warnings.emplace_back(event); }}),
+               {.warn = [this](std::string_view event) { warnings.emplace_back(event); },
+                .wall_clock_seconds =
+                    [this] {
+                      return std::time(nullptr) + static_cast<std::int64_t>(days_ahead * 86'400);
+                    },
+                .checked = [this](const auto& checked) { status = checked; }}),
         peer(secure, name + ":1") {
     peer.at.listen(name + ":1");
   }
 
+  double days_ahead;
+  casty::net::certificate_status status;
   std::vector<std::string> warnings;
   casty::simulation::simulated_transport plain;
   casty::net::tls_transport secure;
@@ -166,7 +175,7 @@ TEST_CASE(
     return warnings.size();
   };
 
-  CHECK(warnings_after(9) == 0);
+  CHECK(warnings_after(109) == 0);
   CHECK(warnings_after(2) == 1);
   CHECK(warnings.back().ends_with("a.pem expires in 28 days"));
   CHECK(warnings_after(0) == 1);
@@ -186,8 +195,8 @@ TEST_CASE("net/transport/tls_context: the end of its authority causes warnings, 
   tls_options healthy = files.of("ours", "b");
   healthy.ca_file = files.file("ca");
 
-  const warned_node a(network, "a", files.of("short", "a"));
-  const warned_node b(network, "b", healthy);
+  const warned_node a(network, "a", files.of("short", "a"), 8);
+  const warned_node b(network, "b", healthy, 8);
   simulation.run_for(duration::seconds(60));
 
   REQUIRE(a.warnings.size() == 1);
@@ -341,6 +350,91 @@ TEST_CASE("net/transport/tls_context: nodes connect where OpenSSL lacks X25519")
   connected_nodes nodes;
 
   CHECK(nodes.are_connected());
+}
+
+TEST_CASE("net/transport/tls_context: after an expiry, a renewal closes no connection") {
+  connected_nodes nodes;
+  nodes.files.revoke("ours", "c");  // an earlier revocation has no further effect
+  replace(nodes.files.file("crl"), nodes.files.file("ours/ca.crl"));
+  REQUIRE(nodes.are_connected());
+  nodes.a.days_ahead = nodes.b.days_ahead = 400;
+  REQUIRE(nodes.are_connected());
+  REQUIRE(nodes.a.status.chain.at(0).has_expired());
+
+  nodes.files.make_node("ours", "a", "--host a --days 1000 --force");
+  nodes.files.revoke("ours");
+  replace(nodes.files.file("crl"), nodes.files.file("ours/ca.crl"));
+  nodes.simulation.run_for(duration::seconds(11));
+
+  CHECK_FALSE(nodes.a.status.chain.at(0).is_due());
+  CHECK(nodes.are_connected());
+  CHECK(nodes.a.peer.events == std::vector<std::string>{"with b:1"});
+
+  nodes.a.peer.at.forget("b:1");
+  nodes.a.peer.at.add_chosen("b:1");
+  CHECK_FALSE(nodes.are_connected());
+  const casty::net::link_problem problem = nodes.a.peer.at.problems().at("b:1");
+  CHECK(problem.is_refusal);
+  CHECK(problem.reason.ends_with("certificate has expired"));
+
+  nodes.files.make_node("ours", "b", "--host b --days 1000 --force");
+  nodes.simulation.run_for(duration::seconds(11));
+  CHECK(nodes.are_connected());
+  CHECK(nodes.a.peer.at.problems().empty());
+}
+
+TEST_CASE("net/transport/tls_context: the end of trust closes a connection after its expiry, too") {
+  connected_nodes nodes;
+  nodes.a.days_ahead = nodes.b.days_ahead = 400;
+  nodes.files.make_node("ours", "a", "--host a --days 1000 --force");
+
+  SUBCASE("another authority") {
+    replace(nodes.files.file("ca"), nodes.files.file("theirs/ca.pem"));
+  }
+  SUBCASE("a revocation") { nodes.files.revoke("ours", "b"); }
+  SUBCASE("the revocation of a later certificate of the peer") {
+    nodes.files.make_node("ours", "b", "--host b --days 1000 --force");
+    nodes.files.revoke("ours", "b");
+  }
+  replace(nodes.files.file("crl"), nodes.files.file("ours/ca.crl"));
+  nodes.simulation.run_for(duration::seconds(11));
+
+  CHECK_FALSE(nodes.are_connected());
+}
+
+TEST_CASE("net/transport/tls_context: a short-lived intermediate is due in its last quarter") {
+  using casty::net::certificate_role;
+  const certificates files;
+  const auto make = [&](const std::string& name, const std::string& more) {
+    files.openssl("req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=" + name +
+                  " -keyout " + name + ".key -out " + name + ".pem " + more);
+    return support::folder::text_of(files.file(name + ".pem"));
+  };
+  make("root", "-days 900");
+  const std::string middle = make("middle", "-days 1 -CA root.pem -CAkey root.key");
+  files.put("chain", make("a", "-days 10 -CA middle.pem -CAkey middle.key") + middle);
+  world simulation(1);
+  fabric network(simulation);
+  warned_node a(network, "a", {files.file("root.pem"), files.file("chain"), files.file("a.key")});
+  const auto warnings_at = [&](double days) {
+    a.days_ahead = days;
+    simulation.run_for(duration::seconds(21));
+    return a.warnings.size();
+  };
+
+  CHECK(warnings_at(0.7) == 0);
+  REQUIRE(warnings_at(0.8) == 1);
+  CHECK(a.warnings.back().ends_with("expires in 4 hours"));
+  CHECK(warnings_at(1.1) == 2);
+  REQUIRE(a.status.chain.size() == 3);
+  CHECK(a.status.chain[1].role == certificate_role::intermediate);
+  CHECK(a.status.chain[1].has_expired());
+  CHECK(a.status.chain[2].role == certificate_role::authority);
+
+  files.put("chain", "not a certificate");
+  CHECK(warnings_at(1.1) == 2);
+  CHECK(a.status.chain.size() == 3);
+  CHECK(a.status.reload_failure.starts_with(files.file("chain")));
 }
 
 }  // namespace
