@@ -5,11 +5,13 @@
 
 #include "core/error_detail.hpp"
 #include "core/reject_if.hpp"
+#include "persistence/commit_times.hpp"
 #include "persistence/messages/message_format.hpp"
 #include "persistence/numbers.hpp"
 #include "persistence/page_budget.hpp"
 #include "persistence/sqlite/file_check.hpp"
 #include "persistence/sqlite/log_mark.hpp"
+#include "persistence/sqlite/plain_tables.hpp"
 #include "persistence/sqlite/stream_catalog.hpp"
 
 namespace casty::archive {
@@ -30,7 +32,8 @@ archive_reader::archive_reader(const std::string& path)
     : file_(path, sqlite::for_reading()),
       snapshot_(checked_file().prepare(
           "SELECT sequence, type, bytes FROM snapshots WHERE entity = (SELECT id FROM entities "
-          "WHERE name = ?) ORDER BY sequence DESC LIMIT 1")) {
+          "WHERE name = ?) ORDER BY sequence DESC LIMIT 1")),
+      time_sql_(sqlite::has_time_column(file_) ? "stored.committed_at" : "NULL") {
   bool is_archive = false;
   sqlite::statement types = file_.prepare("SELECT id, name, version, description FROM types");
   for (sqlite::execution row = types.bind(); row.step();) {
@@ -111,13 +114,19 @@ const stored_type& archive_reader::type_at(std::int64_t id) const {
 std::uint64_t archive_reader::scan(std::uint64_t previous,
                                    const std::function<void(const event_row&)>& visit) {
   constexpr std::size_t row_bytes = 32;
-  sqlite::statement events = file_.prepare(
-      "SELECT position, entity, name, sequence, type, bytes FROM events CROSS JOIN "
-      "entities ON entities.id = entity WHERE position > ? ORDER BY position");
+  sqlite::statement events =
+      file_.prepare("SELECT position, entity, name, sequence, type, bytes, " + time_sql_ +
+                    " FROM events AS stored CROSS JOIN entities ON entities.id = entity "
+                    "WHERE position > ? ORDER BY position");
   sqlite::execution row = events.bind(detail::stored_bound(previous));
   for (std::size_t bytes = 0; bytes < scanned_bytes_max && row.step();) {
-    const event_row event{number_in(row, 0), row.number(1),          row.text(2),
-                          number_in(row, 3), type_at(row.number(4)), row.bytes(5)};
+    const event_row event{number_in(row, 0),
+                          row.number(1),
+                          row.text(2),
+                          number_in(row, 3),
+                          type_at(row.number(4)),
+                          row.bytes(5),
+                          detail::time_at(row.number(6))};
     fail_if(std::exchange(previous, event.position) >= event.position,
             "it is damaged: its events are out of order");
     bytes += row_bytes + event.entity.size() + event.bytes.size();
@@ -160,10 +169,11 @@ std::optional<stored_snapshot> archive_reader::snapshot_of(std::string_view enti
 // The check has covered the rows, but not the index. So the numbers come from the rows.
 event_page archive_reader::load(const entity_row& entity, std::uint64_t previous) {
   sqlite::statement events = file_.prepare(
-      "SELECT stored.sequence, stored.type, stored.bytes, stored.entity = found.entity FROM events "
-      "AS found CROSS JOIN events AS stored ON stored.position = found.position WHERE found.entity "
-      "= (SELECT id FROM entities WHERE name = ?) AND found.sequence > ? ORDER BY found.sequence "
-      "LIMIT 1024");
+      "SELECT stored.sequence, stored.type, stored.bytes, stored.entity = found.entity, " +
+      time_sql_ +
+      " FROM events AS found CROSS JOIN events AS stored ON stored.position = found.position "
+      "WHERE found.entity = (SELECT id FROM entities WHERE name = ?) AND found.sequence > ? "
+      "ORDER BY found.sequence LIMIT 1024");
   event_page page;
   page.first = std::max(previous, entity.range.deleted) + 1;
   page.last = entity.range.last;
@@ -173,7 +183,8 @@ event_page archive_reader::load(const entity_row& entity, std::uint64_t previous
   while (row.step() && budget.takes(row.bytes(2).size()) && row.number(3) != 0 &&
          number_in(row, 0) == page.first + page.events.size()) {
     const byte_view bytes = row.bytes(2);
-    page.events.push_back({type_at(row.number(1)), {bytes.begin(), bytes.end()}});
+    page.events.push_back(
+        {type_at(row.number(1)), {bytes.begin(), bytes.end()}, detail::time_at(row.number(4))});
   }
   if (page.events.empty() && page.first <= page.last) {
     fail("it is damaged: an event of '" + entity.name + "' is missing");

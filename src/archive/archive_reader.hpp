@@ -25,6 +25,7 @@ struct event_row {
   std::uint64_t sequence;
   stored_type type;
   byte_view bytes;
+  commit_time time;
 };
 
 struct entity_row {
@@ -84,6 +85,7 @@ class archive_reader {
 
   sqlite::database file_;
   sqlite::statement snapshot_;
+  std::string time_sql_;  // the column of the table `stored`, or NULL for an earlier release
   std::map<std::int64_t, stored_type> types_;
   std::optional<manifest> manifest_;
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "persistence/commit_times.hpp"
 #include "persistence/numbers.hpp"
 #include "persistence/sqlite/store.hpp"
 
@@ -24,8 +25,8 @@ archive_writer::open_file::open_file(const std::string& path)
           file.prepare("SELECT id, last, max(last, coalesce((SELECT max(sequence) FROM events "
                        "WHERE entity = id), 0)) FROM entities WHERE name = ?")),
       add_entity(file.prepare("INSERT INTO entities(name, last) VALUES(?, ?)")),
-      add_event(
-          file.prepare("INSERT INTO events(entity, sequence, type, bytes) VALUES(?, ?, ?, ?)")),
+      add_event(file.prepare("INSERT INTO events(entity, sequence, type, bytes, committed_at) "
+                             "VALUES(?, ?, ?, ?, nullif(?, 0))")),
       add_snapshot(
           file.prepare("INSERT INTO snapshots(entity, sequence, type, bytes) VALUES(?, ?, ?, ?)")) {
   file.execute("PRAGMA synchronous = OFF; PRAGMA journal_mode = OFF; PRAGMA cache_size = -8192");
@@ -80,7 +81,13 @@ std::int64_t archive_writer::id_of(const stored_type& type) {
 
 void archive_writer::insert(sqlite::statement& to, std::int64_t entity, std::uint64_t sequence,
                             const stored_value& value) {
-  to.bind(entity, stored_bound(sequence), id_of(value.type), byte_view(value.bytes)).step();
+  const std::int64_t type = id_of(value.type);
+  const byte_view bytes(value.bytes);
+  if (&to == &open_->add_event) {
+    to.bind(entity, stored_bound(sequence), type, bytes, detail::seconds_of(value.time)).step();
+  } else {
+    to.bind(entity, stored_bound(sequence), type, bytes).step();
+  }
   constexpr std::size_t row_bytes = 32;
   unsynced_bytes_ += row_bytes + value.bytes.size();
   if (unsynced_bytes_ > unsynced_bytes_max) {

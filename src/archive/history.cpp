@@ -25,8 +25,8 @@ std::vector<part_call> history_calls(const storage_layout& layout,
     const std::optional<std::string_view> id = layout.id_in(name);
     for (std::uint32_t part = 0; part < layout.parts && !layout.is_data; ++part) {
       if (layout.name_prefix ? id && layout.part_of(*id) == part : calls.size() < layout.parts) {
-        calls.push_back(
-            part_ref{&layout, part}.call(part_operation::history, {request.previous, {name}}));
+        calls.push_back(part_ref{&layout, part}.call(part_operation::history,
+                                                     {request.previous, {name, "times"}}));
       }
     }
   }
@@ -48,8 +48,8 @@ task<behavior<cluster::history_request>> read_and_stop(detail::cell* self,
       entity = calls[at].values.names.front();
       page.last = replies[at].number;
       sharding::for_each_record(replies[at].records, [&page](const streams::stream_record& each) {
-        page.first = each.number + 1;
-        page.events = each.values;
+        page.first = page.events.empty() ? each.number + 1 : page.first;
+        page.events.insert(page.events.end(), each.values.begin(), each.values.end());
       });
     }
   } catch (const error& failed) {

@@ -114,8 +114,10 @@ task<void> import_writer::write_events(archive_reader* file) {
                {route.part, !source.is_stream() && !target_->parts()[route.part].is_stream()}};
       }
       if (met.is_copied) {
-        add_event(met.append, event.entity.substr(met.label_size), event.sequence,
-                  routes_->with_new_names({event.type, {event.bytes.begin(), event.bytes.end()}}));
+        stored_value copy =
+            routes_->with_new_names({event.type, {event.bytes.begin(), event.bytes.end()}});
+        copy.time = event.time;
+        add_event(met.append, event.entity.substr(met.label_size), event.sequence, std::move(copy));
       }
       ++done;
     });

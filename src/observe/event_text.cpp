@@ -4,6 +4,7 @@
 
 #include "observe/json_text.hpp"
 #include "observe/query.hpp"
+#include "persistence/commit_times.hpp"
 #include "wire/json_writer.hpp"
 
 namespace casty::observe {
@@ -36,13 +37,14 @@ std::string value_json(const wire::type_label& type, byte_view bytes, known_name
                       {"damage", json_string(damage)}});
 }
 
-std::string event_json(const std::string& entity, std::uint64_t sequence,
-                       const wire::type_label& type, byte_view bytes, known_names names) {
+std::string event_json(const std::string& entity, std::uint64_t sequence, const stored_value& event,
+                       known_names names) {
   std::string place = json_object({{"entity", json_string(entity)},
                                    {"key", json_string(percent_encoded(entity))},
-                                   {"sequence", std::to_string(sequence)}});
+                                   {"sequence", std::to_string(sequence)},
+                                   {"time", detail::time_json(event.time)}});
   place.back() = ',';
-  return place + value_json(type, bytes, names).substr(1);
+  return place + value_json(event.type.label(), event.bytes, names).substr(1);
 }
 
 }  // namespace casty::observe

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "casty/persistence/journal.hpp"
 #include "casty/wire/detail/names.hpp"
 
 namespace casty::observe {
@@ -26,9 +27,8 @@ using known_names = std::span<const wire::detail::named_value>;
 /// An object with `type`, `schema`, `damage`, and either `fields` or hexadecimal `bytes`.
 [[nodiscard]] std::string value_json(const wire::type_label& type, byte_view bytes,
                                      known_names names);
-/// The same, with `entity`, `key` and `sequence`.
+/// The same, with `entity`, `key`, `sequence` and `time`.
 [[nodiscard]] std::string event_json(const std::string& entity, std::uint64_t sequence,
-                                     const wire::type_label& type, byte_view bytes,
-                                     known_names names = {});
+                                     const stored_value& event, known_names names = {});
 
 }  // namespace casty::observe

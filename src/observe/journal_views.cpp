@@ -19,11 +19,6 @@ namespace {
 // The greatest number that all journals accept.
 constexpr std::uint64_t position_max = INT64_MAX;
 
-std::string event_json(const std::string& entity, std::uint64_t sequence,
-                       const stored_value& event) {
-  return observe::event_json(entity, sequence, event.type.label(), event.bytes);
-}
-
 // A later event of these entities replaces the earlier ones. An archive puts "TYPE:SHARD/" before
 // each name.
 bool needs_no_snapshot(std::string_view entity) {

@@ -3,9 +3,11 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <vector>
 
 #include "casty/persistence/journal.hpp"
+#include "persistence/commit_times.hpp"
 
 namespace casty::detail {
 
@@ -17,11 +19,11 @@ class packed_values {
   }
   [[nodiscard]] stored_value copy_of(std::size_t at) const {
     const byte_view bytes = bytes_at(at);
-    return {heads_[at].type, {bytes.begin(), bytes.end()}};
+    return {heads_[at].type, {bytes.begin(), bytes.end()}, time_at(heads_[at].seconds)};
   }
 
   void push_back(const stored_value& value) {
-    heads_.push_back({value.type, bytes_.size() + value.bytes.size()});
+    heads_.push_back({value.type, bytes_.size() + value.bytes.size(), seconds_of(value.time)});
     try {
       bytes_.insert(bytes_.end(), value.bytes.begin(), value.bytes.end());
     } catch (...) {
@@ -43,6 +45,7 @@ class packed_values {
   struct head {
     stored_type type;
     std::size_t end;  // of its bytes
+    std::int64_t seconds;
   };
 
   [[nodiscard]] std::size_t begin_of(std::size_t at) const noexcept {

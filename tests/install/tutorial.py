@@ -26,8 +26,8 @@ CHAPTERS = pathlib.Path(__file__).resolve().parents[2] / "docs/tutorial"
 TIMEOUT_SECONDS = 120
 BLOCK = re.compile(r"^```(\w*)\n(.*?)^```|<(http://127\.0\.0\.1:\S+)>", re.MULTILINE | re.DOTALL)
 PROMPT = re.compile(r"^(?:\[(\d)\])?([$>]) (.*)\n", re.MULTILINE)
-# Which node has which part, and for how long it has run, differs between runs.
-VARYING = re.compile(r"(?<=:2552)[123]|(?<=up for )\d+ (?:s|min)")
+# Which node has which part, for how long it has run, and the times of events differ between runs.
+VARYING = re.compile(r"(?<=:2552)[123]|(?<=up for )\d+ (?:s|min)|\d{4}-\d\d-\d\dT[\d:]{8}Z")
 NODE_NUMBER = re.compile(r"(^\[|node[ -])([123])\b", re.MULTILINE)
 
 

@@ -202,9 +202,11 @@ class Journals(ObserverTest):
 
         self.assertEqual(journal("entities"), f"{HOSTILE_SHOWN}\nb%&+\n")
         events = "".join(f'{n}  observed::Deposited  [{n},"cash"]\n' for n in (1, 2, 3))
-        self.assertEqual(journal("events", HOSTILE), events)
+        time_column = r"  \d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ\n"
+        self.assertEqual(re.subn(time_column, "\n", journal("events", HOSTILE)), (events, 3))
         last = [json.loads(each) for each in journal("tail", "-n", "4", "--json").splitlines()]
         self.assertEqual([each["sequence"] for each in last], [3, 1, 2, 3])
+        self.assertTrue(journal("tail").endswith(f"  {last[-1]['time']}\n"))
         self.assertEqual(len(journal("tail").splitlines()), 6)
         note = "" if source else "The events of replicated types are checked only with --file.\n"
         self.assertEqual(journal("check"), "entities: 2, events: 6, damaged entities: 0\n" + note)

@@ -122,7 +122,7 @@ struct bank {
   casty::actor_ref<Account> second;
 };
 
-/// A journal as SQL that makes an equal one.
+/// A journal as SQL that makes an equal one. A fixed time replaces the times of the real clock.
 std::string dump(const std::string& path) {
   casty::sqlite::database file(path, nullptr);
   std::string sql =
@@ -143,8 +143,9 @@ std::string dump(const std::string& path) {
       "SELECT printf('INSERT INTO entities VALUES(%d, %Q, %d);\n', "
       "id, name, last) AS line FROM entities ORDER BY id");
   add_lines(
-      "SELECT printf('INSERT INTO events VALUES(%d, %d, %d, %d, %s, %d);\n', position, entity, "
-      "sequence, type, quote(bytes), checksum) AS line FROM events ORDER BY position");
+      "SELECT printf('INSERT INTO events VALUES(%d, %d, %d, %d, %s, %d, %d);\n', position, entity, "
+      "sequence, type, quote(bytes), checksum, min(committed_at, 1700000000)) AS line "
+      "FROM events ORDER BY position");
   add_lines(
       "SELECT printf('INSERT INTO snapshots VALUES(%d, %d, %d, %s, %d);\n', entity, sequence, "
       "type, quote(bytes), checksum) AS line FROM snapshots ORDER BY entity, sequence");
@@ -154,7 +155,7 @@ std::string dump(const std::string& path) {
   return sql;
 }
 
-constexpr const char* golden_journal = "persistence/golden/journal_with_checksums.sql";
+constexpr const char* golden_journal = "persistence/golden/journal_with_times.sql";
 
 TEST_CASE("persistence/sqlite_journal: a new journal matches the golden file") {
   const support::folder folder;
@@ -174,7 +175,8 @@ TEST_CASE("persistence/sqlite_journal: the journal of the golden file is read an
   const support::folder folder;
   const std::string path = folder.file("journal.sqlite");
   std::string golden = golden_journal;
-  SUBCASE("with checksums") {}
+  SUBCASE("with times") {}
+  SUBCASE("with checksums") { golden = "persistence/golden/journal_with_checksums.sql"; }
   SUBCASE("without") { golden = "persistence/golden/journal.sql"; }
   casty::sqlite::database(path, nullptr)
       .execute(support::folder::text_of(support::source_path("tests/" + golden)).c_str());

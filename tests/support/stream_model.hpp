@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "persistence/commit_times.hpp"
 #include "support/stream_client.hpp"
 
 namespace support {
@@ -19,7 +20,8 @@ namespace support {
 [[nodiscard]] inline std::string text_of(const casty::stored_value& value) {
   const std::string bytes(reinterpret_cast<const char*>(value.bytes.data()), value.bytes.size());
   return std::string(value.type.label().name) + "#" +
-         std::to_string(std::hash<std::string>()(bytes) % 100'000) + " ";
+         std::to_string(std::hash<std::string>()(bytes) % 100'000) +
+         (value.time ? casty::detail::time_json(value.time) : "") + " ";
 }
 
 [[nodiscard]] inline std::string text_of(const streams::record_list& records) {
@@ -273,6 +275,10 @@ class random_changes {
                                                 below(below(30) == 0 ? 6000 : 60), 'x')));
     }
     made.index = previous + std::max<std::uint64_t>(values, 1);
+    if (made.kind == events && made.index % 3 != 0) {
+      const auto seconds = static_cast<std::int64_t>(1'800'000'000 + made.index);
+      casty::detail::set_time(made.values, casty::detail::time_at(seconds));
+    }
     return share(std::move(made));
   }
 

@@ -126,7 +126,8 @@ void print_event(const arguments& asked, const journal_part& part, const json::v
   print_row(asked, part, event.as_object(),
             (asked.asked == command::journal_tail ? part.prefix() + text_at(event, "entity") + "  "
                                                   : "") +
-                json::serialize(event.at("sequence")) + "  " + value_text(event));
+                json::serialize(event.at("sequence")) + "  " + value_text(event) +
+                time_column(event));
 }
 
 void show_entities(const arguments& asked, const journal_part& part) {

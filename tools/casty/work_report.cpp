@@ -102,8 +102,8 @@ int print_entity(const arguments& asked, boost::json::array items) {
                      (state.is_null() ? "is not serializable" : value_text(state)) + "\n\n";
   text += entity.at("is_blank").as_bool() ? "It has no events, or was erased.\n" : "";
   for (const boost::json::value& each : entity.at("events").as_array()) {
-    text +=
-        boost::json::serialize(each.at("sequence")) + "  " + value_text(each.at("event")) + '\n';
+    text += boost::json::serialize(each.at("sequence")) + "  " + value_text(each.at("event")) +
+            time_column(each) + '\n';
   }
   print(text + '\n' + work_table(items));
   return exit_done;
@@ -135,6 +135,11 @@ std::string value_text(const boost::json::value& value) {
                                       : "bytes " + work_field(value, "bytes")) +
          (value.as_object().contains("unconfirmed") ? "  UNCONFIRMED" : "") +
          (damage.empty() ? "" : "  DAMAGED: " + damage);
+}
+
+std::string time_column(const boost::json::value& event) {
+  const boost::json::value* const time = event.as_object().if_contains("time");
+  return time == nullptr || time->is_null() ? "" : "  " + work_field(event, "time");
 }
 
 // The node stops waiting at its timeout.

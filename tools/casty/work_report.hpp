@@ -17,5 +17,7 @@ namespace tool {
 [[nodiscard]] boost::json::array await_rows(const node_client& node, const std::string& request);
 /// The type and the fields of a state, an event or a message, in one line.
 [[nodiscard]] std::string value_text(const boost::json::value& value);
+/// The end of the line of an event: its time, if the node has sent one.
+[[nodiscard]] std::string time_column(const boost::json::value& event);
 
 }  // namespace tool

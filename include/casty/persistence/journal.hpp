@@ -2,12 +2,14 @@
 /// `event_journal`: the interface of stores for events and snapshots.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -44,14 +46,44 @@ class stored_type {
   const wire::type_label* label_;
 };
 
-/// A serialized event or state.
+/// The time at which an entity has written an event, by the wall clock of its cluster. It is empty
+/// if the journal has no time for the event, for example because an earlier release has written it.
+/// Clocks can go back, so only sequence numbers define the order of events.
+using commit_time = std::optional<std::chrono::sys_seconds>;
+
+/// A serialized event or state. A structured binding has the two names `[type, bytes]`.
 struct stored_value {
   stored_type type;
   std::vector<std::byte> bytes;
+  commit_time time = {};  ///< only of an event
 
   template <class Type>
   [[nodiscard]] static stored_value of(const Type& value);
+
+  /// For structured bindings.
+  template <std::size_t Index>
+  [[nodiscard]] auto& get() noexcept {
+    if constexpr (Index == 0) {
+      return type;
+    } else {
+      return bytes;
+    }
+  }
+  template <std::size_t Index>
+  [[nodiscard]] const auto& get() const noexcept {
+    return const_cast<stored_value&>(*this).get<Index>();
+  }
 };
+
+}  // namespace casty
+
+template <>
+struct std::tuple_size<casty::stored_value> : std::integral_constant<std::size_t, 2> {};
+template <std::size_t Index>
+struct std::tuple_element<Index, casty::stored_value>
+    : std::conditional<Index == 0, casty::stored_type, std::vector<std::byte>> {};
+
+namespace casty {
 
 /// The result of a journal operation: `errc{}`, or an error code with a text for people.
 ///
@@ -167,6 +199,8 @@ class event_journal {
 
   /// Appends all of `events`, or none. The first one gets the sequence number `previous + 1`. Fails
   /// with conflict if this is not the next number of the entity.
+  ///
+  /// A journal should store the `time` of each event, and return it in `load` and `read`.
   virtual void persist(std::string_view entity, std::uint64_t previous,
                        std::vector<stored_value> events, reply_to<journal_status> done) = 0;
   /// Admits a new writer of a group, and refuses all earlier ones: their events have either become

@@ -32,6 +32,11 @@ struct event_position {
   std::uint64_t sequence = 0;  ///< in the events of the entity
 };
 
+/// The position of an event, with its time. A handler takes it in place of `event_position`.
+struct timed_position : event_position {
+  commit_time time = {};  ///< empty if it is unknown
+};
+
 /// Reports a gap to a projection of `sharded_ref::project` whose protocol lists it. The events of
 /// the entity up to the `sequence` of its position were deleted, and the projection may lack them.
 struct events_missed {};
@@ -65,12 +70,41 @@ struct rules<positioned_event_tag> {
   static constexpr bool allow = std::is_void_v<Result> || std::is_same_v<Result, task<void>>;
 };
 
+struct timed_event_tag {};
+template <>
+struct rules<timed_event_tag> : rules<positioned_event_tag> {
+  using state = timed_position;
+  using passed_state = const timed_position&;
+};
+
+template <class Type>
+inline constexpr bool is_state<Type, positioned_event_tag> =
+    is_state<Type, event_position> || is_state<Type, timed_position>;
+
+// The function of an `each` gets the time only if it needs it, so `auto` is an `event_position`.
+template <class Protocol, class Function, class Events>
+using described_positioned_each = described_each<
+    Protocol,
+    std::conditional_t<described_each<Protocol, positioned_event_tag, Function, Events>::flaw ==
+                           defect::each_arguments,
+                       timed_event_tag, positioned_event_tag>,
+    Function, Events>;
+template <class Protocol, class Function, class... Parts>
+struct described<Protocol, positioned_event_tag, each_t<Function, Parts...>>
+    : described_positioned_each<Protocol, Function,
+                                typename selected<messages_of<Protocol>, Parts...>::type> {};
+
+[[nodiscard]] inline timed_position timed_position_of(const positioned_event& placed) {
+  return {{placed.position, placed.entity, placed.sequence}, placed.event.time};
+}
+
 }  // namespace detail
 
 /// The handlers of a projection, one for each event of the protocol:
 ///
 ///     ([const event_position&,] Event | const Event&) -> void | task<void>
 ///
+/// A handler that needs the time of its event takes a `const timed_position&` as the position.
 /// The next event waits for the end of a coroutine, and its arguments last until then.
 template <class EventProtocol, class... Handlers>
 [[nodiscard]] detail::handlers_of<EventProtocol, Handlers...> on_positioned_event(
@@ -174,6 +208,8 @@ struct event_dispatch<OnEvent, meta::type_list<Events...>> {
     using plan = served_by<events, positioned_event_tag, typename OnEvent::types>;
     using handler = typename plan::template handler<Event>;
     using form = typename plan::template form<Event>;
+    using position = std::conditional_t<is_state<typename form::state_parameter, timed_position>,
+                                        timed_position, event_position>;
     const handler& function =
         detail::handler_at<plan::template position<Event>>(handlers.handler_pack);
     if constexpr (std::is_void_v<typename form::parameter>) {  // `ignore` or `otherwise`
@@ -183,19 +219,17 @@ struct event_dispatch<OnEvent, meta::type_list<Events...>> {
         function.handler();
       }
     } else if constexpr (is_task<typename form::result>) {
-      started = await_handler<form::takes_state>(
-          &function, event_position{placed.position, placed.entity, placed.sequence},
-          std::move(event));
+      started = await_handler<form::takes_state, position>(
+          &function, detail::timed_position_of(placed), std::move(event));
     } else if constexpr (form::takes_state) {
-      function(event_position{placed.position, placed.entity, placed.sequence},
-               std::as_const(event));
+      function(static_cast<position&&>(detail::timed_position_of(placed)), std::as_const(event));
     } else {
       function(std::as_const(event));
     }
     return true;
   }
-  template <bool TakesPosition, class Handler, class Event>
-  static task<void> await_handler(const Handler* function, event_position place, Event event) {
+  template <bool TakesPosition, class Position, class Handler, class Event>
+  static task<void> await_handler(const Handler* function, Position place, Event event) {
     if constexpr (TakesPosition) {
       auto handling = (*function)(std::as_const(place), std::as_const(event));
       co_await handling;

@@ -4,6 +4,7 @@
 
 #include "observe/json_text.hpp"
 #include "observe/query.hpp"
+#include "persistence/commit_times.hpp"
 
 namespace casty::cluster {
 
@@ -21,16 +22,20 @@ std::string shown_json(const casty::detail::shown_value& shown, observe::known_n
 }
 
 std::string entity_row(const casty::detail::work_listing& listing, observe::known_names names) {
-  const std::string events =
-      observe::json_array(listing.events, [&](const casty::detail::shown_value& each) {
-        return observe::json_object(
-            {{"sequence", std::to_string(each.sequence)}, {"event", shown_json(each, names)}});
-      });
+  std::vector<std::string> events;
+  for (const casty::detail::shown_value& each : listing.events) {
+    const std::size_t at = events.size();
+    const std::int64_t seconds = at < listing.event_times.size() ? listing.event_times[at] : 0;
+    events.push_back(
+        observe::json_object({{"sequence", std::to_string(each.sequence)},
+                              {"time", casty::detail::time_json(casty::detail::time_at(seconds))},
+                              {"event", shown_json(each, names)}}));
+  }
   return observe::json_object({{"entity", observe::json_string(listing.entity)},
                                {"records", std::to_string(listing.records)},
                                {"is_blank", observe::json_bool(listing.is_blank)},
                                {"state", shown_json(listing.state, names)},
-                               {"events", events}});
+                               {"events", observe::json_array(events)}});
 }
 
 }  // namespace
@@ -66,8 +71,7 @@ std::vector<std::string> history_rows(const std::string& entity, const event_pag
   std::vector<std::string> rows;
   rows.reserve(page.events.size() + 1);
   for (const stored_value& each : page.events) {
-    rows.push_back(observe::event_json(entity, page.first + rows.size(), each.type.label(),
-                                       each.bytes, names));
+    rows.push_back(observe::event_json(entity, page.first + rows.size(), each, names));
   }
   rows.push_back(observe::json_object({{"last", std::to_string(page.last)}}));
   return rows;

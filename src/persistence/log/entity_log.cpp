@@ -7,6 +7,7 @@
 #include "casty/runtime/context.hpp"
 #include "core/check.hpp"
 #include "persistence/admission.hpp"
+#include "persistence/commit_times.hpp"
 #include "persistence/stepping_journal.hpp"
 #include "persistence/storage_host.hpp"
 #include "runtime/messaging/ask_errors.hpp"
@@ -195,6 +196,8 @@ pending<journal_status> entity_log::append(std::vector<stored_value>& events,
   CASTY_CHECK(phase_ == phase::ready, "an append follows a recovery or a successful append");
   phase_ = phase::in_doubt;  // if the call throws
   appended_ = static_cast<std::uint32_t>(events.size());
+  const duration now = system_of(actor_)->shared_wall_time();
+  set_time(events, time_at(now.count() / duration::seconds(1).count()));
   pending<journal_status> reply = request_timed<journal_status>(
       actor_, *named_, journal_operation::persist, [&](reply_to<journal_status> done) {
         place_->append(*this, events, options, std::move(done));

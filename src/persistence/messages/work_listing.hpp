@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "persistence/messages/message_format.hpp"
@@ -42,6 +43,27 @@ struct work_listing {
   bool is_blank = false;                 // see `messages_record`
   shown_value state = {};                // without a name if it is not serializable
   std::vector<shown_value> events = {};  // the last ones of the user
+  /// For each event, as by `seconds_of`. An owner with release 0.5 sends none.
+  std::vector<std::int64_t> event_times = {};
+};
+
+/// The item of a "show" whose sender can decode `event_times`.
+inline constexpr std::string_view show_with_times = "times";
+
+/// The fields of `work_listing` that release 0.5 can decode. It refuses any further one.
+struct untimed_listing {
+  std::vector<work_item> items;
+  std::uint64_t left_out;
+  std::string entity;
+  std::uint64_t records;
+  bool is_blank;
+  shown_value state;
+  std::vector<shown_value> events;
+
+  [[nodiscard]] static untimed_listing of(const work_listing& whole) {
+    return {whole.items,    whole.left_out, whole.entity, whole.records,
+            whole.is_blank, whole.state,    whole.events};
+  }
 };
 
 }  // namespace casty::detail

@@ -57,6 +57,17 @@ CREATE TABLE IF NOT EXISTS casty.events(
   type integer NOT NULL REFERENCES casty.types(id),
   bytes bytea NOT NULL,
   UNIQUE(entity, sequence));
+-- The default is for releases before 0.6, which send no times. It is set in a second step, so that
+-- the existing rows stay NULL. Neither step rewrites the table.
+DO $$
+  BEGIN
+    IF NOT EXISTS (SELECT FROM pg_attribute
+                     WHERE attrelid = 'casty.events'::regclass AND attname = 'committed_at') THEN
+      ALTER TABLE casty.events ADD committed_at timestamptz;
+      ALTER TABLE casty.events ALTER committed_at SET DEFAULT now();
+    END IF;
+  END
+$$;
 CREATE TABLE IF NOT EXISTS casty.snapshots(
   entity bigint NOT NULL REFERENCES casty.entities(id),
   sequence bigint NOT NULL,
@@ -103,9 +114,10 @@ $$ LANGUAGE plpgsql;
 -- events are stored, 1 if it has another last event, 2 if its writer has been replaced.
 -- The caller has the lock of appends. An event gets its position after its predecessor has been
 -- committed, so each entity keeps its order.
-CREATE OR REPLACE FUNCTION casty.append_locked(
+-- A time is in seconds since 1970, or 0 if it is unknown. Without times, the default applies.
+CREATE OR REPLACE FUNCTION casty.append_timed(
     writers bytea[], epochs bigint[], names bytea[], last_known bigint[], counts bigint[],
-    places integer[], sequences bigint[], types integer[], payloads bytea[])
+    places integer[], sequences bigint[], types integer[], payloads bytea[], times bigint[])
   RETURNS integer[] AS $$
   DECLARE
     asked record;
@@ -131,12 +143,31 @@ CREATE OR REPLACE FUNCTION casty.append_locked(
       END IF;
       ids := ids || coalesce(found_id, 0);
     END LOOP;
-    INSERT INTO casty.events(entity, sequence, type, bytes)
-      SELECT ids[place], sequence, type, payload
-        FROM unnest(places, sequences, types, payloads) WITH ORDINALITY
-          AS event(place, sequence, type, payload, number)
-        WHERE ids[place] <> 0 ORDER BY number;
+    IF times IS NULL THEN
+      INSERT INTO casty.events(entity, sequence, type, bytes)
+        SELECT ids[place], sequence, type, payload
+          FROM unnest(places, sequences, types, payloads) WITH ORDINALITY
+            AS event(place, sequence, type, payload, number)
+          WHERE ids[place] <> 0 ORDER BY number;
+    ELSE
+      INSERT INTO casty.events(entity, sequence, type, bytes, committed_at)
+        SELECT ids[place], sequence, type, payload, to_timestamp(nullif(seconds, 0))
+          FROM unnest(places, sequences, types, payloads, times) WITH ORDINALITY
+            AS event(place, sequence, type, payload, seconds, number)
+          WHERE ids[place] <> 0 ORDER BY number;
+    END IF;
     RETURN results;
+  END
+$$ LANGUAGE plpgsql;
+
+-- For programs of the releases 0.3 to 0.5. They find it by its name, so it must have no overload.
+CREATE OR REPLACE FUNCTION casty.append_locked(
+    writers bytea[], epochs bigint[], names bytea[], last_known bigint[], counts bigint[],
+    places integer[], sequences bigint[], types integer[], payloads bytea[])
+  RETURNS integer[] AS $$
+  BEGIN
+    RETURN casty.append_timed(writers, epochs, names, last_known, counts,
+                              places, sequences, types, payloads, NULL);
   END
 $$ LANGUAGE plpgsql;
 
@@ -183,7 +214,7 @@ CREATE OR REPLACE FUNCTION casty.save_snapshot(named bytea, number bigint, of_ty
 $$ LANGUAGE plpgsql;
 
 -- What an upgrade adds gets the owner and the users of the events, whoever runs this script.
--- The users of casty.admit may run the new functions, besides those with a default right.
+-- The users of the older functions may run the new ones, besides those with a default right.
 DO $$
   DECLARE
     owner_id oid := (SELECT relowner FROM pg_class WHERE oid = 'casty.events'::regclass);
@@ -194,8 +225,8 @@ DO $$
           WHERE oid = 'casty.writers'::regclass AND relowner <> owner_id
         UNION ALL SELECT 'FUNCTION', oid::regprocedure::text FROM pg_proc
           WHERE pronamespace = 'casty'::regnamespace AND proowner <> owner_id
-            AND proname IN ('append', 'append_locked', 'lock_appends', 'admit', 'delete_events',
-                            'save_snapshot') LOOP
+            AND proname IN ('append', 'append_locked', 'append_timed', 'lock_appends', 'admit',
+                            'delete_events', 'save_snapshot') LOOP
       EXECUTE format('ALTER %s %s OWNER TO %s', found_row.kind, found_row.name, owner_id::regrole);
     END LOOP;
     FOR found_row IN SELECT privilege_type, grantee FROM pg_class, aclexplode(relacl)
@@ -206,8 +237,9 @@ DO $$
     END LOOP;
     FOR found_row IN SELECT grantee FROM pg_proc,
                          aclexplode(coalesce(proacl, acldefault('f', proowner)))
-                       WHERE oid = 'casty.admit'::regproc LOOP
-      EXECUTE format('GRANT EXECUTE ON FUNCTION casty.append_locked, casty.lock_appends TO %s',
+                       WHERE oid IN ('casty.admit'::regproc, 'casty.append_locked'::regproc) LOOP
+      EXECUTE format('GRANT EXECUTE ON FUNCTION casty.append_locked, casty.append_timed, '
+                     'casty.lock_appends TO %s',
                      CASE found_row.grantee WHEN 0 THEN 'PUBLIC'
                        ELSE found_row.grantee::regrole::text END);
     END LOOP;

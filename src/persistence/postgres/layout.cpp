@@ -31,6 +31,37 @@ bool find_append_functions(connection& server) {
       .truth(0, 0);
 }
 
+bool find_times(connection& server) {
+  return server
+      .ask(
+          "SELECT has_function_privilege(to_regproc('casty.append_timed'), 'EXECUTE') AND EXISTS "
+          "(SELECT FROM pg_attribute WHERE attrelid = to_regclass('casty.events') AND "
+          "attname = 'committed_at')")
+      .truth(0, 0);
+}
+
+// - Appends would queue behind a change that waits for a dump or a vacuum. So all holders of locks
+//   on the table must be writers, whose transactions are short.
+// - Logical replication stops at a column that its subscriber lacks.
+bool try_adding_times(connection& server) {
+  const char* const is_possible =
+      "SELECT EXISTS (SELECT FROM pg_class WHERE oid = to_regclass('casty.events') AND "
+      "pg_has_role(relowner, 'USAGE')) AND NOT current_setting('transaction_read_only')::boolean "
+      "AND NOT EXISTS (SELECT FROM pg_publication_tables WHERE schemaname = 'casty' AND "
+      "tablename = 'events') AND NOT EXISTS (SELECT FROM pg_locks JOIN pg_database ON "
+      "pg_database.oid = database WHERE datname = current_database() AND relation = "
+      "to_regclass('casty.events') GROUP BY pid HAVING NOT bool_or(mode = 'RowExclusiveLock'))";
+  try {
+    if (!server.ask(is_possible).truth(0, 0)) {
+      return false;
+    }
+    server.execute(journal_sql, work_length::lengthy);
+  } catch (const refusal&) {
+    return true;
+  }
+  return true;
+}
+
 layout create_tables(connection& server, layout found) {
   try {
     server.execute(journal_sql, work_length::lengthy);

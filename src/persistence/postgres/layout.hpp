@@ -31,6 +31,13 @@ inline constexpr std::string_view script_remedy =
 /// layout: a journal of an earlier release lacks them until journal.sql runs again.
 [[nodiscard]] bool find_append_functions(connection& server);
 
+/// Whether the events have the column `committed_at`, and the user can call `casty.append_timed`.
+/// They are no part of a layout either.
+[[nodiscard]] bool find_times(connection& server);
+/// Runs journal.sql to add these two, if the user owns the tables, and if that disturbs no other
+/// user of the events. Returns whether it has tried; a refusal is no error.
+[[nodiscard]] bool try_adding_times(connection& server);
+
 /// Runs journal.sql, and returns the layout after that. The errors of this function and the next
 /// one state what an administrator can do instead.
 [[nodiscard]] layout create_tables(connection& server, layout found);

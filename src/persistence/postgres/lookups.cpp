@@ -2,15 +2,20 @@
 
 #include <string>
 
+#include "persistence/commit_times.hpp"
 #include "persistence/numbers.hpp"
 
 namespace casty::postgres {
 
-// An entity without events gives one row, with `last` and nulls.
+// An entity without events gives one row, with `last` and nulls. SQL looks for a name in the
+// innermost query first, so `absent` provides `committed_at` only if the table lacks that column.
 statement statement_of(const detail::load_request& request) {
   return {
-      "SELECT last, sequence, type, bytes FROM casty.entities LEFT JOIN LATERAL ("
-      "SELECT sequence, type, bytes, sum(octet_length(bytes)) OVER (ORDER BY sequence) AS upto "
+      "SELECT last, sequence, type, bytes, seconds "
+      "FROM (SELECT NULL::timestamptz AS committed_at) AS absent, casty.entities "
+      "LEFT JOIN LATERAL (SELECT sequence, type, bytes, CASE WHEN isfinite(committed_at) THEN "
+      "floor(date_part('epoch', committed_at))::bigint END AS seconds, "
+      "sum(octet_length(bytes)) OVER (ORDER BY sequence) AS upto "
       "FROM (SELECT * FROM casty.events WHERE entity = entities.id AND sequence > $2 "
       "ORDER BY sequence LIMIT $3) AS few) AS summed "
       "ON upto <= $4 OR upto = octet_length(bytes) WHERE name = $1 ORDER BY sequence",
@@ -58,6 +63,7 @@ event_page events_in(const rows& found, type_table& types) {
       return page;
     }
     page.events.push_back(types.value_in(found, row, 2));
+    page.events.back().time = detail::time_at(found.number(row, 4));
   }
   return page;
 }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "persistence/admission.hpp"
+#include "persistence/commit_times.hpp"
 #include "persistence/numbers.hpp"
 #include "persistence/postgres/lookups.hpp"
 
@@ -14,13 +15,15 @@ namespace {
 
 // One statement, so that the layout and the events are of the same moment. It returns the claims,
 // too, which would otherwise look like gaps. Without events it has one row. A user who only reads
-// may lack the right to see the sequence.
+// may lack the right to see the sequence. `state` provides `committed_at` if the table lacks it.
 constexpr const char* page_sql =
-    "SELECT layout, is_standby, newest, position, name, sequence, type, bytes FROM ("
+    "SELECT layout, is_standby, newest, position, name, sequence, type, bytes, seconds FROM ("
     "SELECT max(version) AS layout, pg_is_in_recovery() AS is_standby, CASE WHEN "
     "has_sequence_privilege('casty.events_position_seq', 'USAGE, SELECT') THEN "
-    "coalesce(pg_sequence_last_value('casty.events_position_seq'), 0) END AS newest "
-    "FROM casty.layout) AS state LEFT JOIN (SELECT *, "
+    "coalesce(pg_sequence_last_value('casty.events_position_seq'), 0) END AS newest, "
+    "NULL::timestamptz AS committed_at FROM casty.layout) AS state LEFT JOIN LATERAL (SELECT *, "
+    "CASE WHEN isfinite(committed_at) THEN floor(date_part('epoch', committed_at))::bigint END "
+    "AS seconds, "
     "(SELECT name FROM casty.entities WHERE id = entity), "
     "sum(octet_length(bytes)) OVER (ORDER BY position) AS upto "
     "FROM (SELECT * FROM casty.events WHERE position > $1 ORDER BY position LIMIT $2) AS few"
@@ -28,7 +31,7 @@ constexpr const char* page_sql =
 
 namespace column {
 constexpr int layout = 0, is_standby = 1, newest = 2, position = 3, name = 4, sequence = 5,
-              type = 6;
+              type = 6, seconds = 8;
 }  // namespace column
 
 // The greatest position is not one that a reader has seen, so nothing is lost behind it.
@@ -82,6 +85,7 @@ event_stream_page position_reader::read(const detail::read_request& request) {
                                std::string(found.text(row, column::name)),
                                static_cast<std::uint64_t>(found.number(row, column::sequence)),
                                types_->value_in(found, row, column::type)});
+        page.events.back().event.time = detail::time_at(found.number(row, column::seconds));
       }
     }
     if (row != found.count() && page.events.empty() && !move_horizon()) {

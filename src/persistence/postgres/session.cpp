@@ -1,6 +1,7 @@
 #include "persistence/postgres/session.hpp"
 
 #include <algorithm>
+#include <cstdio>
 #include <random>
 #include <utility>
 
@@ -15,6 +16,9 @@ constexpr std::chrono::milliseconds reconnect_pause_max{1000};
 constexpr std::string_view read_only_state = "25006";
 constexpr std::string_view missing_right_state = "42501";
 constexpr std::string_view missing_function_state = "42883";
+constexpr std::string_view missing_column_state = "42703";
+constexpr std::chrono::seconds find_times_pause{1};
+constexpr std::chrono::minutes add_times_pause{10};  // a failed attempt may delay appends by 1 s
 
 [[nodiscard]] std::string new_fence() {
   std::random_device random;
@@ -61,6 +65,7 @@ session::session(std::string conninfo, const postgres_options& options, bool sha
     inspect_layout(create_tables(*server_, layout_));
   } else if (layout_ != layout::without_writers) {
     end_sampling(*server_);
+    add_times();
   }
   const bool is_shared = layout_ == layout::shared_appends;
   if (options.concurrent_appends.value_or(is_shared || (is_new && shares_new)) != is_shared) {
@@ -83,6 +88,37 @@ void session::connect() {
 void session::inspect_layout(layout found) {
   layout_ = found;
   has_append_functions_ = found >= layout::exclusive_appends && find_append_functions(*server_);
+  has_times_ = has_append_functions_ && find_times(*server_);
+}
+
+// The script would also upgrade layout 1, which release 0.1 could not open afterwards.
+void session::add_times() {
+  if (has_times_) {
+    return;
+  }
+  inspect_layout(layout_);
+  const auto now = std::chrono::steady_clock::now();
+  if (!has_times_ && layout_ != layout::without_writers && now >= add_times_at_ &&
+      try_adding_times(*server_)) {
+    add_times_at_ = now + add_times_pause;
+    inspect_layout(layout_);
+  }
+}
+
+// A journal belongs to no actor system, and so has no log.
+void session::want_times() {
+  if (has_times_ || std::chrono::steady_clock::now() < find_times_at_) {
+    return;
+  }
+  add_times();
+  find_times_at_ = std::chrono::steady_clock::now() + find_times_pause;
+  if (!has_times_ && !std::exchange(has_warned_of_times_, true)) {
+    const std::string line =
+        "casty: warning: the journal in PostgreSQL cannot store the times of events until its "
+        "tables are upgraded; see \"Upgrades\" in docs/postgresql.md, and " +
+        std::string(script_remedy) + '\n';
+    (void)std::fputs(line.c_str(), stderr);
+  }
 }
 
 // Attempts are limited while the server cannot be reached, because each one may take long.
@@ -181,7 +217,8 @@ std::vector<rows> session::execute_write(std::string sql, work_length length) {
     return server_->execute(std::move(sql), length);
   } catch (const refusal& refused) {
     const bool lacks_function = refused.has_state(missing_function_state);
-    if (lacks_function || refused.has_state(missing_right_state)) {
+    if (lacks_function || refused.has_state(missing_right_state) ||
+        refused.has_state(missing_column_state)) {
       inspect_layout(layout_);
     }
     if (lacks_function) {

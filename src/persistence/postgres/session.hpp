@@ -40,6 +40,7 @@ class session {
   [[nodiscard]] std::uint64_t generation() const noexcept { return generation_; }
   [[nodiscard]] layout known_layout() const noexcept { return layout_; }
   [[nodiscard]] bool has_append_functions() const noexcept { return has_append_functions_; }
+  [[nodiscard]] bool has_times() const noexcept { return has_times_; }
   [[nodiscard]] std::int64_t write_epoch() const noexcept { return write_epoch_; }
   /// The condition under which an append of the current write epoch may take effect.
   [[nodiscard]] std::string is_current_write() const;
@@ -57,10 +58,14 @@ class session {
 
   /// Upgrades layout 1.
   void need_writers();
+  /// Call it before an append. While the tables cannot store times, it checks once a second whether
+  /// they have changed, or can be upgraded now. It warns once if they stay as they are.
+  void want_times();
 
  private:
   void connect();
   void inspect_layout(layout found);
+  void add_times();
   /// True if the connection is new.
   bool need_connection();
   void lose(const error& failed);
@@ -77,6 +82,11 @@ class session {
   layout layout_ = layout::none;
   bool has_append_functions_ = false;
   bool is_writer_ = false;  // so it must not read from a standby, which may lack its events
+
+  bool has_times_ = false;
+  bool has_warned_of_times_ = false;
+  std::chrono::steady_clock::time_point find_times_at_ = {};
+  std::chrono::steady_clock::time_point add_times_at_ = {};
 
   std::chrono::steady_clock::time_point reconnect_at_ = {};
   std::chrono::milliseconds pause_ = {};

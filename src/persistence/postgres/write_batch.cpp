@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "persistence/admission.hpp"
+#include "persistence/commit_times.hpp"
 #include "persistence/numbers.hpp"
 #include "persistence/postgres/sql_text.hpp"
 
@@ -52,6 +53,7 @@ class write_round {
       sequences_.add(stored_bound(++sequence));
       event_types_.add(types_->id_of(each.type));
       payloads_.add(each.bytes);
+      times_.add(detail::seconds_of(each.time));
     }
   }
   void add(const detail::save_request& request) {
@@ -111,9 +113,11 @@ class write_round {
     if (!database.has_append_functions() && database.known_layout() != layout::exclusive_appends) {
       return own_append(database);
     }
-    const std::string function = database.has_append_functions() ? "append_locked" : "append";
+    const std::string untimed = database.has_append_functions() ? "append_locked" : "append";
+    const std::string function = database.has_times() ? "append_timed" : untimed;
+    const std::string times = database.has_times() ? ',' + times_.literal("bigint") : "";
     return "SELECT array_to_string(casty." + function + '(' + append_arrays() + ',' +
-           event_arrays() + "), '') WHERE " + database.is_current_write() + ';';
+           event_arrays() + times + "), '') WHERE " + database.is_current_write() + ';';
   }
 
   // The same as `casty.append_locked`. `casty.append` takes the exclusive lock, and layout 1 lacks
@@ -148,7 +152,7 @@ class write_round {
   type_table* types_;
   std::int64_t appends_ = 0;
   array_text writers_, epochs_, names_, previous_, counts_;
-  array_text places_, sequences_, event_types_, payloads_;  // a place is an append, from 1
+  array_text places_, sequences_, event_types_, payloads_, times_;  // a place is an append, from 1
   array_text saved_names_, saved_sequences_, saved_types_, states_, kept_;
   array_text deleted_names_, deleted_sequences_, skipping_names_, skipped_sequences_;
 };
@@ -189,6 +193,7 @@ std::uint64_t write_planner::transaction_of(const write_request& request) {
 
 std::vector<write_result> run_writes(session& database, type_table& types,
                                      std::span<const write_request> requests) {
+  database.want_times();
   std::string sql;
   write_round round(types);
   std::unordered_set<std::string_view> entities;

@@ -12,10 +12,25 @@ namespace {
 constexpr std::int64_t application_id = 0x63617374;
 constexpr std::int64_t layout_version = 1;
 
-bool has_checksum_column(database& file, std::string_view table) {
-  return file.prepare("SELECT 1 FROM pragma_table_info(?) WHERE name = 'checksum'")
-      .bind(table)
+bool has_column(database& file, std::string_view table, std::string_view column) {
+  return file.prepare("SELECT 1 FROM pragma_table_info(?) WHERE name = ?")
+      .bind(table, column)
       .step();
+}
+
+// False if the disk is full.
+bool add_column(database& file, const std::string& table, const std::string& column) {
+  try {
+    if (!has_column(file, table, column)) {
+      file.prepare("ALTER TABLE " + table + " ADD COLUMN " + column + " INTEGER").bind().step();
+    }
+  } catch (const failure& failed) {
+    if (failed.code() != errc::full) {
+      throw;
+    }
+    return false;
+  }
+  return true;
 }
 
 }  // namespace
@@ -86,6 +101,7 @@ void create_plain_tables(database& file) {
       type INTEGER NOT NULL REFERENCES types(id),
       bytes BLOB NOT NULL,
       checksum INTEGER,
+      committed_at INTEGER,
       UNIQUE(entity, sequence));
     CREATE TABLE snapshots(
       entity INTEGER NOT NULL REFERENCES entities(id),
@@ -101,24 +117,16 @@ void create_plain_tables(database& file) {
 }
 
 bool has_checksum_columns(database& file) {
-  return has_checksum_column(file, "events") && has_checksum_column(file, "snapshots");
+  return has_column(file, "events", "checksum") && has_column(file, "snapshots", "checksum");
 }
 
 bool add_checksum_columns(database& file) {
-  try {
-    for (const std::string table : {"events", "snapshots"}) {
-      if (!has_checksum_column(file, table)) {
-        file.prepare("ALTER TABLE " + table + " ADD COLUMN checksum INTEGER").bind().step();
-      }
-    }
-  } catch (const failure& failed) {
-    if (failed.code() != errc::full) {
-      throw;
-    }
-    return false;
-  }
-  return true;
+  return add_column(file, "events", "checksum") && add_column(file, "snapshots", "checksum");
 }
+
+bool has_time_column(database& file) { return has_column(file, "events", "committed_at"); }
+
+bool add_time_column(database& file) { return add_column(file, "events", "committed_at"); }
 
 std::uint64_t checksum_of_type(const wire::type_label& label) noexcept {
   return detail::checksum(bytes_of_name(label.description),

@@ -29,6 +29,10 @@ void create_plain_tables(database& file);
 ///
 /// @returns  False if the disk is full.
 [[nodiscard]] bool add_checksum_columns(database& file);
+/// The column `committed_at` of the events has seconds since 1970, or NULL.
+[[nodiscard]] bool has_time_column(database& file);
+/// Like `add_checksum_columns`.
+[[nodiscard]] bool add_time_column(database& file);
 
 [[nodiscard]] std::uint64_t checksum_of_type(const wire::type_label& label) noexcept;
 

@@ -3,10 +3,12 @@
 #include <utility>
 
 #include "core/error_detail.hpp"
+#include "persistence/commit_times.hpp"
 #include "persistence/numbers.hpp"
 #include "persistence/page_budget.hpp"
 #include "persistence/sqlite/plain_tables.hpp"
 #include "persistence/sqlite/step_deadline.hpp"
+#include "persistence/sqlite/store_statements.hpp"
 #include "persistence/streams/change_rules.hpp"
 
 namespace casty::sqlite {
@@ -21,61 +23,6 @@ constexpr int log_pages_max = 1000;
 constexpr std::size_t remembered_max = 200'000;
 
 }  // namespace
-
-struct store::statements {
-  // @param checksum  The column, or NULL while a full disk keeps the file from getting it.
-  statements(database& database, const std::string& checksum, const std::string& new_value)
-      : begin(database.prepare("BEGIN")),
-        commit(database.prepare("COMMIT")),
-        roll_back(database.prepare("ROLLBACK")),
-        entity(database.prepare("SELECT id, max(last, coalesce((SELECT max(sequence) FROM events "
-                                "WHERE entity = id), 0)) FROM entities WHERE name = ?")),
-        new_entity(database.prepare("INSERT INTO entities(name, last) VALUES(?, 0)")),
-        keep_last(database.prepare("UPDATE entities SET last = ? WHERE id = ?")),
-        event(database.prepare("INSERT INTO events" + new_value)),
-        events(database.prepare("SELECT sequence, type, bytes, " + checksum +
-                                " FROM events WHERE entity = ? "
-                                "AND sequence > ? ORDER BY sequence LIMIT ?")),
-        type(database.prepare("SELECT name, version, description FROM types WHERE id = ?")),
-        type_id(database.prepare(
-            "SELECT id FROM types WHERE name = ? AND version = ? AND description = ?")),
-        new_type(database.prepare("INSERT INTO types(name, version, description) VALUES(?, ?, ?)")),
-        snapshot(database.prepare("INSERT OR REPLACE INTO snapshots" + new_value)),
-        old_snapshots(
-            database.prepare("DELETE FROM snapshots WHERE entity = ?1 AND sequence NOT IN "
-                             "(SELECT sequence FROM snapshots WHERE entity = ?1 "
-                             "ORDER BY sequence DESC LIMIT ?2)")),
-        newest_snapshot(database.prepare("SELECT sequence, type, bytes, " + checksum +
-                                         " FROM snapshots "
-                                         "WHERE entity = ? ORDER BY sequence DESC LIMIT 1")),
-        old_events(database.prepare("DELETE FROM events WHERE entity = ? AND sequence <= ?")),
-        names(database.prepare("SELECT name FROM entities WHERE name > ? AND (last > 0 OR EXISTS "
-                               "(SELECT 1 FROM events WHERE entity = id)) "
-                               "AND substr(name, 1, 13) <> 'casty.claims/' ORDER BY name LIMIT ?")),
-        select_all(database.prepare("SELECT sequence, type, bytes, " + checksum +
-                                    ", position, name FROM events "
-                                    "JOIN entities ON entities.id = entity WHERE position > ? "
-                                    "AND substr(name, 1, 13) <> 'casty.claims/' "
-                                    "ORDER BY position LIMIT ?")) {}
-
-  statement begin;
-  statement commit;
-  statement roll_back;
-  statement entity;
-  statement new_entity;
-  statement keep_last;
-  statement event;
-  statement events;
-  statement type;
-  statement type_id;
-  statement new_type;
-  statement snapshot;
-  statement old_snapshots;
-  statement newest_snapshot;
-  statement old_events;
-  statement names;
-  statement select_all;
-};
 
 void store::statements_deleter::operator()(statements* statement) const noexcept {
   delete statement;
@@ -115,10 +62,8 @@ void store::open_file() {
     file_.remember_files();
   }
   has_checksums_ = add_checksum_columns(file_);
-  sql_.reset(new statements(file_, has_checksums_ ? "checksum" : "NULL",
-                            has_checksums_
-                                ? "(entity, sequence, type, bytes, checksum) VALUES(?, ?, ?, ?, ?)"
-                                : "(entity, sequence, type, bytes) VALUES(?, ?, ?, ?)"));
+  has_times_ = has_checksums_ && add_time_column(file_);
+  sql_.reset(new statements(file_, {has_checksums_, has_times_}, {has_checksums_, false}));
   predecessor_ = predecessor_of(file_);
   streams_.open();
 }
@@ -436,9 +381,11 @@ void store::insert(statement& to, std::string_view entity, std::int64_t id, std:
   const known_type& type = find_or_make(value.type);
   const auto number = static_cast<std::int64_t>(sequence);
   const byte_view bytes(value.bytes);
-  if (has_checksums_) {
-    to.bind(id, number, type.id, bytes, value_key{entity, sequence, type.checksum}.checksum(bytes))
-        .step();
+  const value_key key{entity, sequence, type.checksum};
+  if (has_times_ && &to == &sql_->event) {
+    to.bind(id, number, type.id, bytes, key.checksum(bytes), detail::seconds_of(value.time)).step();
+  } else if (has_checksums_) {
+    to.bind(id, number, type.id, bytes, key.checksum(bytes)).step();
   } else {
     to.bind(id, number, type.id, bytes).step();
   }
@@ -448,7 +395,7 @@ stored_value store::value_in(const execution& row, std::string_view entity) {
   const known_type& type = type_at(row.number(1));
   const value_key key{entity, static_cast<std::uint64_t>(row.number(0)), type.checksum};
   const byte_view bytes = key.checked_bytes(file_, row, 2);
-  return {type.type, std::vector<std::byte>(bytes.begin(), bytes.end())};
+  return {type.type, {bytes.begin(), bytes.end()}, detail::time_at(row.number(4))};
 }
 
 journal_status store::run(const detail::append_request& request) {
@@ -551,8 +498,8 @@ event_stream_page store::run(const detail::read_request& request) {
       sql_->select_all.bind(stored_bound(request.previous), stored_bound(request.count_max));
   detail::page_budget budget;
   while (row.step() && budget.takes(row.bytes(2).size())) {
-    page.events.push_back({static_cast<std::uint64_t>(row.number(4)), std::string(row.text(5)),
-                           static_cast<std::uint64_t>(row.number(0)), value_in(row, row.text(5))});
+    page.events.push_back({static_cast<std::uint64_t>(row.number(5)), std::string(row.text(6)),
+                           static_cast<std::uint64_t>(row.number(0)), value_in(row, row.text(6))});
   }
   return page;
 }

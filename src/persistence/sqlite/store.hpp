@@ -145,7 +145,7 @@ class store {
   [[nodiscard]] const known_type& type_at(std::int64_t id);
   void insert(statement& to, std::string_view entity, std::int64_t id, std::uint64_t sequence,
               const stored_value& value);
-  /// The row begins with the sequence number, the type, the bytes and the checksum.
+  /// The row begins with the sequence number, the type, the bytes, the checksum and the time.
   [[nodiscard]] stored_value value_in(const execution& row, std::string_view entity);
 
   struct name_hash {
@@ -168,6 +168,7 @@ class store {
   int checkpoint_at_;  // pages in the log
   bool waits_for_disk_;
   bool has_checksums_ = false;
+  bool has_times_ = false;
   std::string damage_;  // for which the file is to be replaced
   predecessor predecessor_;
   bool has_list_ = false;  // the transaction writes a store list

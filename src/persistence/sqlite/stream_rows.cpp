@@ -291,7 +291,7 @@ record_head record_head::decode(byte_view record) {
       read_up_to(from, static_cast<std::uint64_t>(streams::record_kind::deletion)));
   head.index = from.read_varint();
   head.number = from.read_varint();
-  head.keep = read_small_number(from);
+  head.keep = streams::kind_fields::decode(head.kind, read_small_number(from)).keep;
   const std::size_t size = from.read_count();
   head.entity = name_of_bytes(record.subspan(from.position(), size));
   from.skip(size);

@@ -3,13 +3,15 @@
 #include <algorithm>
 #include <cstring>
 
+#include "persistence/streams/record_codec.hpp"
+
 namespace casty::streams {
 
 namespace {
 
-// The first number has the kind in its two lowest bits, then this flag, and then `keep`.
+// The first number has the kind in its two lowest bits, then this flag, and then `kind_fields`.
 constexpr std::uint64_t large_flag = 4;
-constexpr unsigned keep_shift = 3;
+constexpr unsigned fields_shift = 3;
 constexpr std::size_t packed_head_bytes_max = 40;  // four varints
 
 std::byte* pack_varint(std::byte* to, std::uint64_t number) noexcept {
@@ -22,11 +24,14 @@ std::byte* pack_varint(std::byte* to, std::uint64_t number) noexcept {
 
 packed_record::head unpack_head(wire::byte_reader& from) {
   const std::uint64_t first = from.read_varint();
-  return {.kind = static_cast<record_kind>(first % large_flag),
+  const auto kind = static_cast<record_kind>(first % large_flag);
+  const auto fields = kind_fields::decode(kind, static_cast<std::uint32_t>(first >> fields_shift));
+  return {.kind = kind,
           .is_large = (first & large_flag) != 0,
           .entity = static_cast<std::size_t>(from.read_varint()),
           .number = from.read_varint(),
-          .keep = static_cast<std::uint32_t>(first >> keep_shift),
+          .keep = fields.keep,
+          .time = fields.time,
           .value_count = static_cast<std::size_t>(from.read_varint())};
 }
 
@@ -39,9 +44,10 @@ packed_record::packed_record(const stream_record& record, std::size_t entity,
   // NOLINTNEXTLINE(cppcoreguidelines-pro-type-member-init): only the written part is read
   std::array<std::byte, packed_head_bytes_max + small_bytes_max> buffer;
   const bool has_values = !is_large(record);
-  std::byte* end = pack_varint(buffer.data(), static_cast<std::uint64_t>(record.kind) |
-                                                  (has_values ? 0 : large_flag) |
-                                                  (std::uint64_t{record.keep} << keep_shift));
+  const std::uint64_t fields = kind_fields::encode(record);
+  std::byte* end =
+      pack_varint(buffer.data(), static_cast<std::uint64_t>(record.kind) |
+                                     (has_values ? 0 : large_flag) | (fields << fields_shift));
   end = pack_varint(end, entity);
   end = pack_varint(end, record.number);
   end = pack_varint(end, record.values.size());
@@ -113,6 +119,7 @@ packed_record::head packed_record::unpack(std::span<const stored_type> types,
   }
   for (stored_value& each : to.values) {
     each.type = types[static_cast<std::size_t>(from.read_varint())];
+    each.time = found.time;
     each.bytes.resize(from.read_count());
     from.read(each.bytes.data(), each.bytes.size());
   }

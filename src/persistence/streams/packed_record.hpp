@@ -26,6 +26,7 @@ class packed_record {
     std::size_t entity;
     std::uint64_t number;
     std::uint32_t keep;
+    commit_time time;
     std::size_t value_count;
 
     [[nodiscard]] std::uint64_t last_sequence() const noexcept { return number + value_count; }

@@ -4,7 +4,35 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "core/check.hpp"
+#include "persistence/commit_times.hpp"
+
 namespace casty::streams {
+
+namespace {
+
+constexpr std::int64_t seconds_before_2020 = 1'577'836'800;
+
+}  // namespace
+
+// Releases before 0.6 take the number for `keep`. They write 0 for events, and copy any other value
+// without using it. So the copies of a stream stay equal, whichever release stores them.
+std::uint32_t kind_fields::encode(const stream_record& record) noexcept {
+  if (record.kind != record_kind::events || record.values.empty()) {
+    return record.keep;
+  }
+  const commit_time& time = record.values.front().time;
+  CASTY_CHECK(time == record.values.back().time, "the events of a record have the same time");
+  const std::int64_t seconds = detail::seconds_of(time) - seconds_before_2020;
+  return seconds > 0 && seconds <= UINT32_MAX ? static_cast<std::uint32_t>(seconds) : 0;
+}
+
+kind_fields kind_fields::decode(record_kind kind, std::uint32_t number) noexcept {
+  if (kind != record_kind::events || number == 0) {
+    return {.keep = number};
+  }
+  return {.time = detail::time_at(seconds_before_2020 + number)};
+}
 
 std::uint64_t read_up_to(wire::byte_reader& from, std::uint64_t limit) {
   const std::uint64_t number = from.read_varint();
@@ -30,7 +58,7 @@ void record_encoder::append(wire::byte_buffer& to, const stream_record& record) 
   to.append_varint(static_cast<std::uint64_t>(record.kind));
   to.append_varint(record.index);
   to.append_varint(record.number);
-  to.append_varint(record.keep);
+  to.append_varint(kind_fields::encode(record));
   append_sized(to, record.entity);
   to.append_varint(record.values.size());
   for (const stored_value& each : record.values) {
@@ -68,7 +96,8 @@ record_ptr record_decoder::read(wire::byte_reader& from) {
   record->kind = static_cast<record_kind>(kind);
   record->index = from.read_varint();
   record->number = from.read_varint();
-  record->keep = read_small_number(from);
+  const kind_fields fields = kind_fields::decode(record->kind, read_small_number(from));
+  record->keep = fields.keep;
   read_sized(from, record->entity);
   std::vector<stored_value>& values = record->values;
   const std::size_t count = from.read_count();
@@ -81,6 +110,7 @@ record_ptr record_decoder::read(wire::byte_reader& from) {
       values.push_back({type, {}});
     }
     values[at].type = type;
+    values[at].time = fields.time;
     read_sized(from, values[at].bytes);
   }
   if (!is_possible(*record)) {

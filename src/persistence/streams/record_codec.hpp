@@ -28,6 +28,15 @@ void read_sized(wire::byte_reader& from, Bytes& bytes) {
 [[nodiscard]] std::uint64_t read_up_to(wire::byte_reader& from, std::uint64_t limit);
 [[nodiscard]] std::uint32_t read_small_number(wire::byte_reader& from);
 
+/// The fields that only one kind of record has. They share one number in its bytes.
+struct kind_fields {
+  std::uint32_t keep = 0;  // of a snapshot
+  commit_time time = {};   // of events; unknown outside of the years 2020 to 2155
+
+  [[nodiscard]] static std::uint32_t encode(const stream_record& record) noexcept;
+  [[nodiscard]] static kind_fields decode(record_kind kind, std::uint32_t number) noexcept;
+};
+
 /// True if the numbers of a record fit its kind. The decoder refuses other records.
 [[nodiscard]] bool is_possible(const stream_record& record);
 

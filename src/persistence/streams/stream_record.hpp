@@ -42,7 +42,8 @@ struct stream_record {
   std::uint64_t number = 0;
   std::uint32_t keep = 0;  // of a snapshot, as in `event_journal::save_snapshot`
   std::string entity = {};
-  std::vector<stored_value> values = {};  // at least one event, or the state of a snapshot
+  /// The state of a snapshot, or at least one event. In a stream, these events have the same time.
+  std::vector<stored_value> values = {};
 };
 /// Stores, messages and the primary share a record.
 using record_ptr = std::shared_ptr<const stream_record>;

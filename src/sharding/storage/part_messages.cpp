@@ -1,5 +1,6 @@
 #include "sharding/storage/part_messages.hpp"
 
+#include <algorithm>
 #include <span>
 #include <utility>
 
@@ -23,7 +24,24 @@ std::string part_server_name(const std::string& type) {
 
 void record_packer::add(streams::stream_record& record) {
   record.index = record.index != 0 ? record.index : record.values.size() + 1;
-  encoder_.append(bytes_, record);
+  const auto end = record.values.end();
+  const auto end_of_time = [end](auto first) {
+    return std::find_if(first, end,
+                        [first](const stored_value& each) { return each.time != first->time; });
+  };
+  if (end_of_time(record.values.begin()) == end) {
+    encoder_.append(bytes_, record);
+    return;
+  }
+  streams::stream_record piece{.number = record.number, .entity = record.entity};
+  for (auto first = record.values.begin(); first != end;) {
+    const auto next = end_of_time(first);
+    piece.values.assign(first, next);
+    piece.index = record.index - static_cast<std::uint64_t>(end - next);
+    encoder_.append(bytes_, piece);
+    piece.number += piece.values.size();
+    first = next;
+  }
 }
 
 void record_packer::add(streams::record_kind kind, std::string entity, std::uint64_t number,
@@ -46,6 +64,24 @@ void for_each_record(const std::string& records,
   for (wire::byte_reader from(std::as_bytes(std::span(records))); from.left() != 0;) {
     visit(*decoder.read(from));
   }
+}
+
+// Only the pieces of one record have adjacent indexes, because each other record begins at 2.
+std::deque<streams::stream_record> records_to_write(const std::string& records, bool joins_times) {
+  std::deque<streams::stream_record> found;
+  for_each_record(records, [&](const streams::stream_record& next) {
+    streams::stream_record* const last = found.empty() ? nullptr : &found.back();
+    if (joins_times && last != nullptr && last->kind == streams::record_kind::events &&
+        next.kind == last->kind && next.entity == last->entity &&
+        next.index == last->index + next.values.size() &&
+        next.number == last->number + last->values.size()) {
+      last->values.insert(last->values.end(), next.values.begin(), next.values.end());
+      last->index = next.index;
+    } else {
+      found.push_back(next);
+    }
+  });
+  return found;
 }
 
 stored_value only_value(const std::string& records) {

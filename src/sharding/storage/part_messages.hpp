@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <optional>
 #include <string>
@@ -51,7 +52,8 @@ enum class part_operation : std::uint8_t {
   // About one part, from release 0.5 on. Replies with the `number` of a new marker for projections.
   add_marker = 16,
   // Replies with at most one record: the events of the request's name above its `number`. The
-  // reply's `number` is that of the last event.
+  // reply's `number` is that of the last event. If the request has the second name "times", a host
+  // from release 0.6 on keeps the times of the events, and so may reply with several records.
   history = 17,
 };
 
@@ -89,7 +91,8 @@ struct part_traffic : protocol<part_request> {
 /// Builds `part_values::records`.
 class record_packer {
  public:
-  /// A record without an index gets one that the codec accepts.
+  /// A record without an index gets one that the codec accepts. Events with different times become
+  /// several records.
   void add(streams::stream_record& record);
   void add(streams::record_kind kind, std::string entity, std::uint64_t number,
            std::optional<stored_value> value = {});
@@ -104,6 +107,13 @@ class record_packer {
 /// @throws  `casty::error` with corrupt.
 void for_each_record(const std::string& records,
                      const std::function<void(const streams::stream_record&)>& visit);
+/// The records of a `write`.
+///
+/// @param joins_times  Joins the events that `record_packer` has separated, so that they need only
+///                     one append. A stream cannot store such a record.
+/// @throws             `casty::error` with corrupt.
+[[nodiscard]] std::deque<streams::stream_record> records_to_write(const std::string& records,
+                                                                  bool joins_times);
 /// The value of a reply with one record.
 ///
 /// @throws  `casty::error` with corrupt.

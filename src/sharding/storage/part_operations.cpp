@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "persistence/commit_times.hpp"
 #include "persistence/messages/message_format.hpp"
 #include "persistence/skipping_journal.hpp"
 #include "sharding/storage/journal_calls.hpp"
@@ -62,7 +63,8 @@ task<part_values> part_operations::run(part_operation operation, part_values arg
     case part_operation::write:
       return write(std::move(arguments.records));
     case part_operation::history:
-      return history(arguments.names.empty() ? "" : arguments.names.front(), arguments.number);
+      return history(arguments.names.empty() ? "" : arguments.names.front(), arguments.number,
+                     arguments.names.size() > 1);
     case part_operation::last_events:
       return last_events(std::move(arguments.names));
     case part_operation::snapshots:
@@ -137,8 +139,7 @@ pending<journal_status> part_operations::begin_write(streams::stream_record& rec
 
 // Only casty's own journals can skip, and only they promise to keep the order of open calls.
 task<part_values> part_operations::write(std::string records) {
-  std::deque<streams::stream_record> waiting;
-  for_each_record(records, [&](const streams::stream_record& each) { waiting.push_back(each); });
+  std::deque<streams::stream_record> waiting = records_to_write(records, token_ == nullptr);
   auto* const own = dynamic_cast<detail::skipping_journal*>(&*store_);
   const bool is_own = own != nullptr;
   const std::size_t open_max = is_own && token_ == nullptr ? bulk_writes_max : open_writes_max;
@@ -201,9 +202,13 @@ task<void> part_operations::fill_to(std::string entity, std::uint64_t sequence) 
   }
 }
 
-task<part_values> part_operations::history(std::string name, std::uint64_t previous) {
+task<part_values> part_operations::history(std::string name, std::uint64_t previous,
+                                           bool keeps_times) {
   auto loading = reply_of_journal(begin_load(self_, store_, name, previous, detail::events_a_page));
   event_page page = co_await loading;
+  if (!keeps_times) {
+    detail::set_time(page.events, {});
+  }
   record_packer records;
   if (!page.events.empty()) {
     streams::stream_record record{

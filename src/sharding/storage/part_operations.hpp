@@ -29,7 +29,8 @@ class part_operations {
   [[nodiscard]] task<part_values> write(std::string records);
   [[nodiscard]] pending<journal_status> begin_write(streams::stream_record& record) const;
   [[nodiscard]] task<void> fill_to(std::string entity, std::uint64_t sequence);
-  [[nodiscard]] task<part_values> history(std::string name, std::uint64_t previous);
+  [[nodiscard]] task<part_values> history(std::string name, std::uint64_t previous,
+                                          bool keeps_times);
   [[nodiscard]] task<part_values> last_events(std::vector<std::string> names);
   [[nodiscard]] task<part_values> snapshots(std::vector<std::string> names);
   [[nodiscard]] task<part_values> deletions(std::vector<std::string> names);

@@ -11,6 +11,7 @@
 #include "persistence/postgres/open_journal.hpp"
 #include "support/postgres_journals.hpp"
 #include "support/source_path.hpp"
+#include "support/timed_events.hpp"
 
 namespace {
 
@@ -126,7 +127,7 @@ TEST_CASE("persistence/postgres/layout: a write that lacks a function gets the r
   database db;
   blocking_journal running = journal_at(db.conninfo);
 
-  db.admin.run("DROP FUNCTION casty.append_locked, casty.admit");
+  db.admin.run("DROP FUNCTION casty.append_timed, casty.append_locked, casty.admit");
 
   CHECK(has(running.persist("a", 0, entry(1)).detail, "psql -f PREFIX/share/casty/journal.sql"));
   CHECK(has(running.admit({"shard", 1}).detail, "psql -f PREFIX/share/casty/journal.sql"));
@@ -294,6 +295,88 @@ TEST_CASE("persistence/postgres/layout: a running journal does not create lost t
   db.admin.end_journal_sessions();
 
   CHECK(has(journal.load("a", 0).status.detail, "the database has no journal any more"));
+}
+
+// The tables of release 0.5, with one event of the entity "old".
+struct database_without_times : database {
+  database_without_times() {
+    run_file(conninfo, "tests/releases/fe771399/journal.sql");
+    admin.grant_documented_rights();
+    REQUIRE(journal_at(of_teller).persist("old", 0, support::events_at({7})).detail == "");
+  }
+  [[nodiscard]] bool has_column() {
+    return admin.run("SELECT count(*) FROM pg_attribute WHERE attname = 'committed_at'") == "1";
+  }
+  // A running journal looks for the column only once a second.
+  static void await_times(blocking_journal& journal) {
+    std::uint64_t last = 0;
+    await([&] {
+      REQUIRE(journal.persist("probe", last, support::events_at({7})).detail == "");
+      return support::seconds_in(journal.load("probe", last++).events).at(0) == 7;
+    });
+  }
+};
+
+TEST_CASE("persistence/postgres/layout: the owner adds times, and older events get none") {
+  database_without_times db;
+  db.admin.run("ALTER DATABASE " + db.name + " SET timezone = 'Asia/Kathmandu'");
+
+  blocking_journal journal = journal_at(db.conninfo);
+
+  CHECK(support::stored_seconds(journal, "old") == support::event_seconds{0});
+  support::check_kept_times(journal);
+  CHECK(layout_in(db) == "2");
+}
+
+TEST_CASE("persistence/postgres/layout: another user stores times after the script has run") {
+  database_without_times db;
+  db.admin.run("ALTER DEFAULT PRIVILEGES REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC");
+  blocking_journal running = journal_at(db.of_teller);
+  CHECK(support::stored_seconds(running, "old") == support::event_seconds{0});
+  CHECK_FALSE(db.has_column());
+
+  run_file(db.conninfo, script);
+
+  support::check_kept_times(running);
+}
+
+TEST_CASE("persistence/postgres/layout: times wait for the end of a dump or a publication") {
+  database_without_times db;
+  std::string ending = "COMMIT";
+  SUBCASE("a dump") { db.admin.run("BEGIN; LOCK casty.events IN ACCESS SHARE MODE"); }
+  SUBCASE("a publication") {
+    db.admin.run("CREATE PUBLICATION each FOR ALL TABLES");
+    ending = "DROP PUBLICATION each";
+  }
+  blocking_journal running = journal_at(db.conninfo);
+  CHECK(running.persist("a", 0, entry(1)).detail == "");
+  CHECK_FALSE(db.has_column());
+
+  db.admin.run(ending);
+
+  database_without_times::await_times(running);
+}
+
+TEST_CASE("persistence/postgres/layout: a journal opens without times behind a long write") {
+  database_without_times db;
+  db.admin.run("BEGIN; LOCK casty.events IN ROW EXCLUSIVE MODE");
+
+  blocking_journal journal = journal_at(db.conninfo);
+
+  CHECK(journal.persist("a", 0, entry(1)).detail == "");
+  CHECK_FALSE(db.has_column());
+}
+
+TEST_CASE("persistence/postgres/layout: a running journal continues without the column of times") {
+  database_without_times db;
+  run_file(db.conninfo, script);
+  blocking_journal running = journal_at(db.of_teller);
+
+  db.admin.run("ALTER TABLE casty.events DROP committed_at");
+
+  CHECK(support::stored_seconds(running, "old") == support::event_seconds{0});
+  CHECK(has(running.persist("a", 0, entry(1)).detail, "committed_at"));
+  CHECK(running.persist("a", 0, entry(1)).detail == "");
 }
 
 }  // namespace
