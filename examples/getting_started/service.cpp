@@ -14,7 +14,7 @@ int main() try {
   node.host(rooms, room(), {.replay_version = "1"});
 
   casty::http_gateway api(node, {.port = 8080});
-  api.expose<Admit>(rooms);
+  api.expose<Admit>(rooms, {.applies_defaults = true});
 
   std::cout << "the service has started\n" << std::flush;
   return node.run_until_signal() ? 0 : 1;

@@ -74,9 +74,9 @@ int serve(const casty::cluster_options& options, const Bank& bank, std::uint16_t
   casty::clustered_actor_system node(options);
   open_shop(node, bank);
   casty::http_gateway api(node, {.port = http_port});
-  api.expose<Place, Pay, GetStatus>(orders);  // but not Settle
-  api.expose<TopUp>(wallets, {.requires_key = true});
-  api.expose<GetBalance>(wallets);
+  api.expose<Place, Pay, GetStatus>(orders, {.applies_defaults = true});  // but not Settle
+  api.expose<TopUp>(wallets, {.requires_key = true, .applies_defaults = true});
+  api.expose<GetBalance>(wallets, {.applies_defaults = true});
   std::cout << node.address() << "\nhttp://127.0.0.1:" << api.port() << '\n' << std::flush;
   return node.run_until_signal() ? 0 : 1;
 }

@@ -132,7 +132,7 @@ std::optional<response> dispatcher::send(const admitted_request& request, std::s
   const route& to = *request.to;
   try {
     const std::string bytes = wire::read_json(*to.forms->root(), body.empty() ? "{}" : body,
-                                              wire::unnamed_values::refused);
+                                              wire::unnamed_values::refused, to.omitted());
     detail::http_call call{detail::services_of(system_),
                            {request.id, to.options.deadline, {}, to.target.type},
                            request.key,
@@ -143,7 +143,7 @@ std::optional<response> dispatcher::send(const admitted_request& request, std::s
     }
     static constexpr wire::detail::value_kind kind{"the body of a request"};
     wire::detail::value_reading reading(kind, std::as_bytes(std::span(bytes)),
-                                        wire::missing_fields::refused, wire::detail::origin::peer,
+                                        wire::missing_fields::marked, wire::detail::origin::peer,
                                         nullptr, nullptr);
     const auto ask = to.options.is_event_sourced ? to.typed.ask_once : to.typed.ask_plainly;
     ask(reading.archive(), call);

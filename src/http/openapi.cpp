@@ -26,6 +26,10 @@ void append_item(std::string& list, const std::string& item) {
   list += (list.empty() ? "" : ",") + item;
 }
 
+std::string open_object(const std::string& required, const std::string& properties) {
+  return R"("type":"object","required":[)" + required + R"(],"properties":{)" + properties + '}';
+}
+
 std::string closed_object(const std::string& required, const std::string& properties) {
   return R"("type":"object","additionalProperties":false,"required":[)" + required +
          R"(],"properties":{)" + properties + '}';
@@ -33,9 +37,12 @@ std::string closed_object(const std::string& required, const std::string& proper
 
 class schema_writer {
  public:
-  /// @param is_request  Requests may have 64 bits as text, and may leave out optional fields.
-  schema_writer(bool is_request, bool int64_as_text) noexcept
-      : is_request_(is_request), int64_as_text_(int64_as_text) {}
+  /// For a request, which may have 64 bits as text, and may omit fields.
+  explicit schema_writer(wire::omitted_fields omitted) noexcept
+      : is_request_(true), omitted_(omitted) {}
+  /// For a reply.
+  explicit schema_writer(const json_options& options) noexcept
+      : int64_as_text_(options.int64_as_text) {}
 
   [[nodiscard]] std::string of(const form& type) const { return '{' + members_of(type) + '}'; }
 
@@ -142,15 +149,18 @@ class schema_writer {
         continue;
       }
       append_item(properties, in_quotes(type.words[at]) + ':' + of(field));
-      if (!is_request_ || field.kind != form_kind::optional) {
+      if (!is_request_ || !wire::may_be_omitted(type, at, omitted_)) {
         append_item(required, in_quotes(type.words[at]));
       }
     }
-    return R"("title":)" + in_quotes(type.label) + ',' + closed_object(required, properties);
+    // A caller that validates replies must accept the added fields of a later program.
+    return R"("title":)" + in_quotes(type.label) + ',' +
+           (is_request_ ? closed_object(required, properties) : open_object(required, properties));
   }
 
-  bool is_request_;
-  bool int64_as_text_;
+  bool is_request_ = false;
+  bool int64_as_text_ = false;
+  wire::omitted_fields omitted_ = wire::omitted_fields::empty;
 };
 
 std::string content_of(std::string_view media_type, std::string_view schema) {
@@ -159,7 +169,7 @@ std::string content_of(std::string_view media_type, std::string_view schema) {
 }
 
 std::string responses_of(const route& described, bool int64_as_text) {
-  const schema_writer schemas(false, int64_as_text);
+  const schema_writer schemas(json_options{int64_as_text});
   std::string text = described.value().kind == form_kind::nothing
                          ? R"("204":{"description":"Done"})"
                          : R"("200":{"description":"The reply",)" +
@@ -188,7 +198,7 @@ std::string operation_of(const route& described, const std::string& message, boo
   }
   // Generated clients send the content type only with a body.
   return text + R"(],"requestBody":{"required":true,)" +
-         content_of("json", schema_writer(true, false).of(*described.forms->root())) +
+         content_of("json", schema_writer(described.omitted()).of(*described.forms->root())) +
          R"(},"responses":{)" + responses_of(described, int64_as_text) + "}}}";
 }
 

@@ -10,6 +10,7 @@
 
 #include "casty/http/gateway.hpp"
 #include "wire/form_tree.hpp"
+#include "wire/json_reader.hpp"
 
 namespace casty::http {
 
@@ -25,6 +26,10 @@ struct route {
   [[nodiscard]] const wire::form& reply() const noexcept {
     const auto& fields = forms->root()->parts;
     return *(*std::ranges::find(fields, wire::form_kind::reply, &wire::form::kind))->parts.front();
+  }
+  [[nodiscard]] wire::omitted_fields omitted() const noexcept {
+    return options.applies_defaults ? wire::omitted_fields::initialized
+                                    : wire::omitted_fields::empty;
   }
 
   std::string type;

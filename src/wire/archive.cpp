@@ -36,6 +36,10 @@ void output_archive::write_version_once(std::size_t type_hash, std::uint32_t ver
 input_archive::input_archive() : InputArchive(this) {}
 input_archive::~input_archive() = default;
 
+bool input_archive::begin_uncounted_field() {
+  return value_.missing == missing_fields::marked && value_.from.read_number<bool>();
+}
+
 void input_archive::check_count_of_bits(std::uint64_t count) const {
   if (!functions_.is_running || count > std::uint64_t{value_.from.left()} * CHAR_BIT) {
     value_.from.throw_bad("more elements than bytes are left");

@@ -12,6 +12,7 @@
 #include <limits>
 #include <optional>
 #include <set>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -93,8 +94,11 @@ std::optional<wide_integer> integer_in(std::string_view text) {
 
 class json_reader {
  public:
-  json_reader(std::string_view json, unnamed_values rule) noexcept
-      : from_(json), rule_(rule), bytes_max_(free_bytes + (growth_max * json.size())) {}
+  json_reader(std::string_view json, unnamed_values rule, omitted_fields omitted) noexcept
+      : from_(json),
+        rule_(rule),
+        omitted_(omitted),
+        bytes_max_(free_bytes + (growth_max * json.size())) {}
 
   [[nodiscard]] std::string whole(const form& type) {
     read(type);
@@ -368,9 +372,19 @@ class json_reader {
       read(*type.parts[at]);
       places[at] = {field, bytes_.size() - field};
     });
-    std::string ordered = varint_of(places.size());
+    // The count ends before the first field that keeps its initializer: see `missing_fields`.
+    std::size_t counted = places.size();
+    std::string ordered;
     for (std::size_t at = 0; at < places.size(); ++at) {
       const form_kind kind = type.parts[at]->kind;
+      if (!places[at] && gets_initializer(type, at, omitted_)) {
+        counted = std::min(counted, at);
+        ordered += static_cast<char>(false);
+        continue;
+      }
+      if (at > counted) {
+        ordered += static_cast<char>(true);
+      }
       if (const auto& place = places[at]) {
         ordered.append(bytes_, place->first, place->second);
       } else if (kind == form_kind::optional || kind == form_kind::reply) {
@@ -379,11 +393,12 @@ class json_reader {
         throw json_mistake{"the field is missing", step_of_pointer(type.words[at])};
       }
     }
-    bytes_.replace(begin, std::string::npos, ordered);
+    bytes_.replace(begin, std::string::npos, varint_of(counted)).append(ordered);
   }
 
   json_lexer from_;
   unnamed_values rule_;
+  omitted_fields omitted_;
   std::size_t bytes_max_;
   std::size_t padding_bytes_ = 0;
   std::string bytes_;
@@ -395,9 +410,27 @@ std::string detail::bytes_of_json(const form_tree& forms, std::string_view json)
   return read_json(*forms.root(), json, unnamed_values::accepted);
 }
 
-std::string read_json(const form& type, std::string_view json, unnamed_values rule) {
+// C++ applies the initializers only after the last field that needs a value, so an optional before
+// the `reply_to` cannot get its own.
+bool gets_initializer(const form& type, std::size_t position, omitted_fields rule) {
+  if (rule == omitted_fields::empty || type.names == nullptr ||
+      position < type.names->required_fields) {
+    return false;
+  }
+  const auto is_reply = [](const form* field) { return field->kind == form_kind::reply; };
+  return type.parts[position]->kind == form_kind::optional ||
+         std::ranges::any_of(std::span(type.parts).first(position), is_reply);
+}
+
+bool may_be_omitted(const form& type, std::size_t position, omitted_fields rule) {
+  return type.parts[position]->kind == form_kind::optional ||
+         gets_initializer(type, position, rule);
+}
+
+std::string read_json(const form& type, std::string_view json, unnamed_values rule,
+                      omitted_fields omitted) {
   try {
-    return json_reader(json, rule).whole(type);
+    return json_reader(json, rule, omitted).whole(type);
   } catch (const json_mistake& mistake) {
     throw json_error(mistake.pointer, mistake.reason);
   }

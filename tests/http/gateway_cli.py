@@ -26,6 +26,7 @@ from processes import attempt, run, wait_until  # noqa: E402
 
 CASTY, NODE, POSTGRES = sys.argv[1:4]
 MIB = 1 << 20
+BID = {"price": 1, "floor": 1, "fee": 1, "lots": [{"count": 2}], "tip": 1, "rank": 1}
 ORDER = {
     "flag": True, "letter": "x", "small": -5, "large": 2**64 - 1, "single": 0.5,
     "real": 0.9999999999999999, "text": "Käse\n\x1b\u202e</script>", "bytes": "/wA=",
@@ -121,6 +122,46 @@ class Requests(Case):
         body = document["paths"]["/books/{id}/Place"]["post"]["requestBody"]
         fields = body["content"]["application/json"]["schema"]["properties"]
         self.assertEqual(fields["symbol"], {"type": "string", "maxLength": 8})
+
+    def assert_required(self, api, message, whole, required):
+        """The gateway and its description agree on the fields that a request needs."""
+        _, document = api.call("/openapi.json", method="GET")
+        body = document["paths"][f"/books/{{id}}/{message}"]["post"]["requestBody"]
+        self.assertEqual(body["content"]["application/json"]["schema"]["required"], required)
+        for omitted in whole:
+            rest = {name: value for name, value in whole.items() if name != omitted}
+            status, _ = api.call(f"/books/a/{message}", rest)
+            self.assertEqual(status, 400 if omitted in required else 200, omitted)
+
+    def test_omitted_fields_get_their_initializers(self):
+        api = self.start("books", "defaults")
+
+        def bid(key=None, **fields):
+            return json.loads(api.call("/books/a/Bid", {"price": 1, **fields}, key)[1])
+
+        self.assertEqual(bid("first"), [None, 5, [], 7, 0])
+        self.assertEqual(bid("first", fee=5), [None, 5, [], 7, 0])
+        self.assertEqual(bid(rank=3, floor=2, fee=0), [2, 0, [], 7, 3])
+        lots = [{"count": 2}, {"count": 3, "limit": None}]
+        filled = [{"count": 2, "limit": 10}, lots[1]]
+        self.assertEqual(bid(lots=lots, tip=1), [None, 5, filled, 1, 0])
+        for wrong, pointer in [({"lots": [{}]}, "/lots/0/count"), ({"fee": None}, "/fee")]:
+            self.assert_problem(api.call("/books/a/Bid", {**BID, **wrong}), 400, pointer=pointer)
+        self.assert_required(api, "Bid", BID, ["price"])
+        self.assert_required(api, "Find", {"sequence": 7, "priority": 1}, ["sequence"])
+
+    def test_without_defaults_only_optionals_may_be_omitted(self):
+        api = self.start("books")
+        _, fields = api.call("/books/a/Bid", BID)
+        self.assertEqual(json.loads(fields)[2], [{"limit": None, "count": 2}])
+        self.assert_required(api, "Bid", BID, ["price", "fee", "lots", "tip", "rank"])
+
+    def test_the_description_allows_further_fields_only_in_replies(self):
+        _, document = self.start().call("/openapi.json", method="GET")
+        route = document["paths"]["/accounts/{id}/Quote"]["post"]
+        for body, is_open in [(route["requestBody"], False), (route["responses"]["200"], True)]:
+            schema = body["content"]["application/json"]["schema"]
+            self.assertEqual(schema.get("additionalProperties", True), is_open)
 
     def test_failures_keep_their_texts_in_the_log(self):
         api = self.start()

@@ -1,6 +1,7 @@
 // A node or a client with a gateway. It prints the port, and runs until a signal.
 //
-// usage: gateway_node CONFIG [client] [text] [books] [token=FILE] [host=HOST] [connections=N]
+// usage: gateway_node CONFIG [client] [text] [books] [defaults] [token=FILE] [host=HOST]
+//                     [connections=N]
 #include "casty/http/gateway.hpp"
 
 #include <algorithm>
@@ -13,6 +14,7 @@
 #include <map>
 #include <stdexcept>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "casty/cluster.hpp"
@@ -95,7 +97,12 @@ casty::entity_behavior<Account> account() {
       }));
 }
 
-struct Book : casty::protocol<adapted::Place, adapted::Find> {};
+// clang-format off
+struct Lot { std::optional<int> limit = 10; int count = 1; };
+struct Bid { int price; std::optional<int> floor; casty::reply_to<std::string> reply_to;
+             int fee = 5; std::vector<Lot> lots; Money tip = Money(7); int rank; };
+// clang-format on
+struct Book : casty::protocol<adapted::Place, adapted::Find, Bid> {};
 constexpr casty::entity_type<Book> books("books");
 
 // Its requests, reply, event and state are adapted for Boost.Hana.
@@ -109,8 +116,11 @@ casty::entity_behavior<Book> book() {
     return placed;
   };
   const auto find = [](const Order& last, const adapted::Find& /*m*/) { return last; };
+  const auto bid = [](const Bid& m) {
+    return casty::to_json(std::tuple(m.floor, m.fee, m.lots, m.tip, m.rank));
+  };
   return behaviors::entity(Order{}, casty::on_event<Order>([](const Order& e) { return e; }),
-                           casty::on_command<Book>(place, find));
+                           casty::on_command<Book>(place, find, bid));
 }
 
 casty::behavior<Wait> waiter(const std::string& /*id*/) {
@@ -146,7 +156,8 @@ int serve(casty::actor_system& system, const casty::sharded_ref<Wait>& waiters,
   api.expose<Withdraw>(accounts, {.requires_key = true});
   api.expose<Wait>(waiters, {.is_event_sourced = false, .deadline = 3s});
   if (given.contains("books")) {
-    api.expose<adapted::Place, adapted::Find>(books);
+    api.expose<adapted::Place, adapted::Find, Bid>(
+        books, {.applies_defaults = given.contains("defaults")});
   }
   require_refusal(casty::errc::name_taken, [&] { api.expose<Hidden, Deposit>(accounts); });
   require_refusal(casty::errc::bad_argument,

@@ -11,6 +11,7 @@
 #include <boost/hana/define_struct.hpp>
 
 #include "support/json_types.hpp"
+#include "wire/json_reader.hpp"
 
 namespace {
 
@@ -24,8 +25,28 @@ struct One {
   Type value;
 };
 
+struct Limits {
+  std::optional<int> low = 1;
+  std::monostate without_bytes;
+  std::optional<int> high = 9;
+};
+struct Range {
+  Limits limits;
+};
+struct Offer {
+  std::optional<int> before = 1;
+  Money price;
+  std::optional<int> after = 2;
+  std::map<std::string, Range> ranges;
+};
+
 }  // namespace
 
+template <>
+struct casty::stored_as<Range> {
+  static Limits to_stored(const Range& range) { return range.limits; }
+  static Range from_stored(const Limits& limits) { return {limits}; }
+};
 template <class Type>
 struct casty::schema<One<Type>> {
   static constexpr std::string_view name = "test.One";
@@ -75,6 +96,21 @@ Everything sample() {
           250ms,
           std::chrono::sys_days(2027y / 1 / 31) + 12h + 500ms,
           2024y / 2 / 29};
+}
+
+TEST_CASE("wire/json: optionals after the last required field can keep their initializers") {
+  namespace wire = casty::wire;
+  const std::string json = R"({"price":3,"ranges":{"a":{"without_bytes":{},"high":null}}})";
+
+  const std::string bytes =
+      wire::read_json(*wire::detail::forms_of<Offer>().root(), json, wire::unnamed_values::refused,
+                      wire::omitted_fields::initialized);
+  const auto offer = wire::detail::decode_with<Offer>(
+      std::as_bytes(std::span(bytes)), wire::missing_fields::marked, wire::detail::origin::peer);
+
+  CHECK(to_json(offer) == R"({"before":null,"price":3,"after":2,)"
+                          R"("ranges":{"a":{"low":1,"without_bytes":{},"high":null}}})");
+  CHECK(from_json<Offer>(json).after == std::nullopt);
 }
 
 TEST_CASE("wire/json: each type has its documented form") {

@@ -52,6 +52,10 @@ struct expose_options {
   /// type is exposed by its `sharded_ref`.
   bool is_event_sourced = true;
   duration deadline = duration::seconds(15);  ///< of each ask
+  /// A request may also omit the fields after its `reply_to`. These fields, and omitted optionals
+  /// of nested structs, get their default member initializers. So a message can gain a last field
+  /// without breaking its callers. With false, only optionals may be omitted, and are then empty.
+  bool applies_defaults = false;
 };
 
 /// An HTTP server with one thread. It serves `POST /TYPE/ID/Message` with the fields of the message

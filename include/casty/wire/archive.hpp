@@ -69,7 +69,7 @@ struct field_reader {
   std::uint64_t& left;
   template <class... Fields>
   void operator()(Fields&... fields) const {  // not `&&`: a temporary would lose what is read
-    ((left > 0 ? (--left, (void)archive(fields)) : void()), ...);
+    ((archive.begin_field(left) ? (void)archive(fields) : void()), ...);
   }
 };
 

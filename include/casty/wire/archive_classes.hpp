@@ -176,7 +176,13 @@ class output_archive : public cereal::OutputArchive<output_archive> {
 
 /// Determines whether bytes with fewer fields than the type are accepted. Missing fields then keep
 /// their default values.
-enum class missing_fields : bool { refused, defaulted };
+enum class missing_fields : std::uint8_t {
+  refused,
+  defaulted,
+  /// For bytes that casty has made from JSON, which can omit a field in the middle of a struct.
+  /// Each field beyond the struct's count begins with a `bool`, and has a value only if it is true.
+  marked,
+};
 
 /// Deserializes values.
 class input_archive : public cereal::InputArchive<input_archive> {
@@ -254,6 +260,15 @@ class input_archive : public cereal::InputArchive<input_archive> {
     }
     return stored;
   }
+  // True if the bytes have a value for the next field. `left` is the rest of the struct's count.
+  [[nodiscard]] bool begin_field(std::uint64_t& left) {
+    if (left == 0) [[unlikely]] {
+      return begin_uncounted_field();
+    }
+    --left;
+    return true;
+  }
+  [[nodiscard]] bool begin_uncounted_field();
   /// Skips the fields from `known` to `stored`, after the known ones were read.
   void skip_fields(std::uint64_t key, std::uint64_t known, std::uint64_t stored);
   // Reads a `cereal::SizeTag`. The caller may allocate that many elements, so the tag is limited by

@@ -234,7 +234,9 @@ struct maker {
       start = from.tracker().now();
     }
     Type made{maker<meta::at<members<Type>, Positions>>::make(from)...};
-    ((required + Further < stored ? (void)from(detail::member<required + Further>(made)) : void()),
+    ((required + Further < stored || from.begin_uncounted_field()
+          ? (void)from(detail::member<required + Further>(made))
+          : void()),
      ...);
     if (stored > member_count<Type>) [[unlikely]] {
       from.skip_fields(struct_key_of<Type>, member_count<Type>, stored);
