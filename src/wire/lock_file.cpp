@@ -8,6 +8,7 @@
 
 #include "casty/core/error.hpp"
 #include "wire/json_scalars.hpp"
+#include "wire/lock_json.hpp"
 #include "wire/lock_names.hpp"
 #include "wire/lock_traits.hpp"
 #include "wire/schema_tree.hpp"
@@ -18,6 +19,8 @@ namespace {
 
 constexpr std::string_view hex_digits = "0123456789abcdef";
 constexpr std::string_view sample_prefix = "sample ";
+constexpr std::string_view protocol_prefix = "#protocol ";
+constexpr std::string_view protocol_suffix = " @ sent";
 constexpr std::size_t fingerprint_digits = 16;
 
 std::string fingerprint_text_of(std::string_view description) {
@@ -61,6 +64,15 @@ bool add_line(lock_file& file, std::string_view line) {
     file.traits.emplace(line.substr(0, words), line.substr(words + 1));
     return true;
   }
+  if (line.starts_with(json_prefix) && words != std::string_view::npos) {
+    file.json.emplace(line.substr(0, words), line.substr(words + 1));
+    return true;
+  }
+  if (line.starts_with(protocol_prefix) && line.ends_with(protocol_suffix)) {
+    line.remove_prefix(protocol_prefix.size());
+    file.protocol_names.push_back(line.substr(0, line.rfind(protocol_suffix)));
+    return true;
+  }
   const std::size_t digits = line.rfind(" 0x");
   if (!line.starts_with(sample_prefix) || digits == std::string_view::npos) {
     return false;
@@ -71,6 +83,14 @@ bool add_line(lock_file& file, std::string_view line) {
 }
 
 }  // namespace
+
+std::string key_of_type(std::string_view prefix, const type_label& type) {
+  return std::string(prefix).append(type.name) + '/' + std::to_string(type.version) + " @";
+}
+
+std::string key_of_part(const std::string& key, std::size_t position) {
+  return key + (key.ends_with('@') ? "" : ".") + std::to_string(position + 1);
+}
 
 std::string digits_of(byte_view bytes) { return "0x" + hex_of(bytes); }
 
@@ -114,6 +134,12 @@ std::string detail::lock_text_of(const locked_program& program) {
   for (const locked_sample& each : program.samples) {
     lines.insert(std::string(sample_prefix) + std::string(each.description) + ' ' +
                  digits_of(each.bytes) + '\n');
+  }
+  for (const locked_route& each : program.routes) {
+    traits.merge(json_lines_of(each));
+  }
+  for (const spelled_text& each : program.protocol_names) {
+    traits.insert(std::string(protocol_prefix).append(each.text).append(protocol_suffix) + '\n');
   }
   std::string text;
   for (const std::set<std::string>* const kind : {&lines, &traits, &names}) {

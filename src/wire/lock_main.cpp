@@ -127,12 +127,16 @@ int lock_main(const locked_program& program, int count, const char* const* argum
                    "its release.\n";
     }
     if (worst == compatibility::broken) {
-      std::cerr << "This program cannot read all that the locked release sends or has stored.\n";
+      std::cerr << "This program cannot read all that the locked release sends or has stored, or "
+                   "it breaks HTTP callers.\n";
       return 1;
     }
     if (worst == compatibility::no_rollback && !allows_no_rollback) {
       std::cerr << "The locked release cannot read all that this program may send or store. If "
-                   "that is intended, use --allow-no-rollback.\n";
+                   "that is intended, use --allow-no-rollback.\n"
+                   "To keep the rollback, use two releases: the first one only handles a new type, "
+                   "enumerator or alternative, and the second one uses it. Add a new message "
+                   "instead of a field to a stored one.\n";
       return 1;
     }
     return 0;

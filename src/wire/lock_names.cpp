@@ -16,17 +16,6 @@ namespace {
 using named_form_visitor = std::function<void(const std::string& path, const form& type,
                                               const std::vector<std::string>& words)>;
 
-// Alternatives without a name of their own cannot change places without a change of the schema.
-std::vector<std::string> locked_words_of(const form& type) {
-  std::vector<std::string> words;
-  for (const std::string_view each : type.words) {
-    const bool is_clear = !each.empty() && std::ranges::count(type.words, each) == 1;
-    std::string& word = words.emplace_back(is_clear ? each : "-");
-    std::erase(word, ' ');
-  }
-  return words;
-}
-
 void visit_named(const form& type, const std::string& path, std::set<const form*>& visited,
                  const named_form_visitor& visit) {
   if (!visited.insert(&type).second) {
@@ -56,8 +45,7 @@ std::string place_in(const form& type, std::size_t at) {
 
 judgement judge_words(const form& type, const std::vector<std::string>& words,
                       std::string_view line) {
-  std::istringstream stream{std::string(line)};
-  const std::vector<std::string> locked(std::istream_iterator<std::string>(stream), {});
+  const std::vector<std::string> locked = words_in_lock_line(line);
   const std::string owner = " of " + std::string(type.label);
   if (type.names != nullptr && type.names->required_fields > locked.size()) {
     return {compatibility::broken, place_in(type, type.names->required_fields - 1) + owner +
@@ -78,10 +66,12 @@ judgement judge_words(const form& type, const std::vector<std::string>& words,
       return {compatibility::broken, ("'" + old_name + "', " + place_in(type, at)).append(owner) +
                                          ", is removed, or has a value above 127"};
     }
-    if (new_name != old_name && found.reason.empty()) {
-      found = {compatibility::compatible,
-               place_in(type, at).append(owner) +
-                   (old_name == "-" ? " is new" : " was '" + old_name + "'")};
+    if (new_name != old_name) {
+      // An earlier program passes an unknown value to its handlers, and has no name for its JSON.
+      const bool is_new_value = old_name == "-" && type.kind == form_kind::enumeration;
+      found.keep_worse({is_new_value ? compatibility::no_rollback : compatibility::compatible,
+                        place_in(type, at).append(owner) +
+                            (old_name == "-" ? " is new" : " was '" + old_name + "'")});
     }
   }
   return found;
@@ -94,6 +84,22 @@ std::string names_key(const type_label& type) {
 }
 
 }  // namespace
+
+// Alternatives without a name of their own cannot change places without a change of the schema.
+std::vector<std::string> locked_words_of(const form& type) {
+  std::vector<std::string> words;
+  for (const std::string_view each : type.words) {
+    const bool is_clear = !each.empty() && std::ranges::count(type.words, each) == 1;
+    std::string& word = words.emplace_back(is_clear ? each : "-");
+    std::erase(word, ' ');
+  }
+  return words;
+}
+
+std::vector<std::string> words_in_lock_line(std::string_view line) {
+  std::istringstream stream{std::string(line)};
+  return {std::istream_iterator<std::string>(stream), std::istream_iterator<std::string>()};
+}
 
 std::set<std::string> name_lines_of(const detail::locked_type& type) {
   std::set<std::string> lines;

@@ -4,7 +4,10 @@
 
 #include <set>
 #include <string>
+#include <string_view>
+#include <vector>
 
+#include "wire/form_tree.hpp"
 #include "wire/lock_file.hpp"
 
 namespace casty::wire {
@@ -13,6 +16,10 @@ namespace casty::wire {
 /// type itself, and "@2.1" the first part of its second field. The words have a space between them,
 /// and are in the order of the positions or values. "-" stands for one without a name.
 [[nodiscard]] std::set<std::string> name_lines_of(const detail::locked_type& type);
+
+/// The words of one form, as its line has them.
+[[nodiscard]] std::vector<std::string> locked_words_of(const form& type);
+[[nodiscard]] std::vector<std::string> words_in_lock_line(std::string_view line);
 
 struct judgement {
   /// Of equal verdicts, the first one stays.

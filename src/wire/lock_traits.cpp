@@ -13,15 +13,6 @@ namespace {
 
 constexpr std::string_view functions_trait = "functions:";
 
-// A key is the line of a trait without its last word.
-std::string trait_key_of(const type_label& type) {
-  return std::string(trait_prefix).append(type.name) + '/' + std::to_string(type.version) + " @";
-}
-
-std::string key_of_part(const std::string& key, std::size_t position) {
-  return key + (key.ends_with('@') ? "" : ".") + std::to_string(position + 1);
-}
-
 // The form of a recursion is that of the enclosing struct.
 bool is_recursion_at(const form& type, std::size_t position) {
   return type.node->parts[position]->kind == schema_kind::recursion;
@@ -195,7 +186,7 @@ class trait_comparison {
 std::set<std::string> trait_lines_of(const detail::locked_type& type) {
   std::set<std::string> lines;
   if (const form_tree forms(type.label.description, type.names); forms.root() != nullptr) {
-    add_trait_lines(lines, *forms.root(), trait_key_of(type.label));
+    add_trait_lines(lines, *forms.root(), key_of_type(trait_prefix, type.label));
   }
   return lines;
 }
@@ -208,7 +199,7 @@ judgement judge_traits(const detail::locked_program& program, const detail::lock
   const schema_tree locked_schema(description);
   trait_comparison comparison(program, lock, type.is_stored);
   if (forms.root() != nullptr && locked_schema.root() != nullptr) {
-    comparison.compare(*forms.root(), *locked_schema.root(), trait_key_of(locked), "");
+    comparison.compare(*forms.root(), *locked_schema.root(), key_of_type(trait_prefix, locked), "");
   }
   return comparison.worst();
 }

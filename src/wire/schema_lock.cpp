@@ -7,6 +7,7 @@
 #include "core/containers.hpp"
 #include "wire/field_plan.hpp"
 #include "wire/lock_file.hpp"
+#include "wire/lock_json.hpp"
 #include "wire/lock_names.hpp"
 #include "wire/lock_traits.hpp"
 #include "wire/spelling.hpp"
@@ -106,6 +107,36 @@ judgement judge_stored(const locked_type& type, const type_label& locked) {
   return {compatibility::compatible, text_of_changes(plan)};
 }
 
+// Calls, reminders and deliveries are never read in part: a retried payment could otherwise lose
+// its currency, and keep its idempotency key.
+bool is_read_whole(const detail::locked_program& program, const locked_type& type) {
+  const std::string_view name = type.label.name;
+  if (!type.is_stored) {
+    return name.starts_with("casty.answered.") || name.starts_with("casty.unanswered.");
+  }
+  const auto is_sent_twin = [&type](const locked_type* each) {
+    return !each->is_stored && each->label.description == type.label.description;
+  };
+  const auto is_reply = [](const schema_node* field) { return field->kind == schema_kind::reply; };
+  const schema_tree schema(type.label.description);
+  return type.is_call || std::ranges::count(program.whole_types, &type) != 0 ||
+         std::ranges::any_of(program.types, is_sent_twin) ||
+         (schema.root() != nullptr && std::ranges::any_of(schema.root()->parts, is_reply));
+}
+
+judgement judge_whole(const locked_type& reader, const type_label& locked) {
+  const field_plan plan(reader.label.description, locked.description, origin::storage);
+  if (!plan.unknown_field().empty()) {
+    return {compatibility::broken,
+            plan.unknown_field() + " is removed, and this program refuses stored values with it"};
+  }
+  if (!plan.missing_field().empty()) {
+    return {compatibility::no_rollback,
+            plan.missing_field() + " is new, and the locked release refuses stored values with it"};
+  }
+  return {};
+}
+
 // Another compiler's spelling counts only if it fits no other name of the program.
 bool reads_name(const detail::locked_program& program, const locked_type& type,
                 std::string_view name) {
@@ -136,12 +167,45 @@ judgement judge(const detail::locked_program& program, const locked_type& type,
     if (const locked_type* const reader = is_locked ? &type : reader_of(type, each)) {
       worst.keep_worse(judge_names(*reader, each, lock));
       worst.keep_worse(judge_traits(program, *reader, each, lock));
+      if (!is_locked && is_read_whole(program, type)) {
+        worst.keep_worse(judge_whole(*reader, each));
+      }
     }
   }
   if (!is_locked && worst.verdict == compatibility::same) {
     return {compatibility::no_rollback, "the type is new"};
   }
   return worst;
+}
+
+using judgements = std::map<std::string_view, judgement>;  // by the name of the type
+
+void judge_routes(const detail::locked_program& program, const lock_file& lock,
+                  judgements& by_name) {
+  for (const type_label& locked : lock.types) {
+    bool is_served = false;
+    for (const detail::locked_route& each : program.routes) {
+      if (reads_name(program, *each.request, locked.name)) {
+        is_served = true;
+        by_name[each.request->label.name].keep_worse(judge_json(each, locked, lock));
+      }
+    }
+    if (!is_served && was_exposed(locked, lock)) {
+      by_name[locked.name].keep_worse({compatibility::broken, "its HTTP route is removed"});
+    }
+  }
+}
+
+void judge_protocols(const detail::locked_program& program, const lock_file& lock,
+                     judgements& by_name) {
+  for (const std::string_view name : lock.protocol_names) {
+    const auto has_this_name = [name](const detail::spelled_text& own) {
+      return respell(own, name).text == own.text;
+    };
+    if (std::ranges::none_of(program.protocol_names, has_this_name)) {
+      by_name[name].keep_worse({compatibility::broken, "the protocol is removed or renamed"});
+    }
+  }
 }
 
 }  // namespace
@@ -162,7 +226,7 @@ std::string_view to_string(compatibility verdict) noexcept {
 
 std::vector<lock_finding> detail::check_lock(const locked_program& program, std::string_view lock) {
   const lock_file file = lock_file::parse(lock);
-  std::map<std::string_view, judgement> by_name;
+  judgements by_name;
   for (const locked_type* const each : program.types) {
     by_name[each->label.name].keep_worse(judge(program, *each, file));
   }
@@ -181,6 +245,8 @@ std::vector<lock_finding> detail::check_lock(const locked_program& program, std:
           {compatibility::broken, "its sample has other bytes, but the same version"});
     }
   }
+  judge_routes(program, file, by_name);
+  judge_protocols(program, file, by_name);
   return transformed(by_name, [](const auto& each) {
     return lock_finding{std::string(each.first), each.second.verdict, each.second.reason};
   });

@@ -26,6 +26,7 @@ struct WithoutDefault { std::string from, to; std::int64_t cents; json_types::Mo
 enum class Status : char { held, paid, refunded };
 enum class Shifted : char { held, charging, paid, refunded };
 enum class Extended : char { held, paid, refunded, lost = 100 };
+enum class Reworded : char { reserved, paid, refunded };
 // NOLINTEND(readability-identifier-naming)
 struct Card { std::string token; };
 struct Voucher { std::string code; };
@@ -94,10 +95,15 @@ TEST_CASE("wire/lock_names: a new version may move fields, but its former type m
 TEST_CASE("wire/lock_names: an enumerator or an alternative that has moved is broken") {
   CHECK(verdict<With<Status>, With<Shifted>>() ==
         "broken: 'paid' is value 2 of Shifted here, and value 1 there");
-  CHECK(verdict<With<Status>, With<Extended>>() == "compatible: value 100 of Extended is new");
+  CHECK(verdict<With<Status>, With<Extended>>() == "no_rollback: value 100 of Extended is new");
   CHECK(verdict<With<Extended>, With<Status>>().starts_with("broken: 'lost', value 100"));
   CHECK(verdict<With<std::variant<Card, Voucher>>, With<std::variant<Voucher, Card>>>().starts_with(
       "broken"));
+}
+
+TEST_CASE("wire/lock_names: a renamed enumerator is compatible, and does not hide a new one") {
+  CHECK(verdict<With<Reworded>, With<Status>>() == "compatible: value 0 of Status was 'reserved'");
+  CHECK(verdict<With<Reworded>, With<Extended>>() == "no_rollback: value 100 of Extended is new");
 }
 
 TEST_CASE("wire/lock_names: a lock without names gives the verdicts of its schemas") {

@@ -52,12 +52,21 @@ struct WithMoney {
   std::int64_t cents = 0;
   Money<std::int32_t> fee;
 };
+struct CallWithNote {
+  std::int64_t cents = 0;
+  std::string note;
+  using reply = bool;
+};
+struct Till : casty::protocol<Paid> {};
+struct Register : casty::protocol<Paid> {};
 struct Name {
   static constexpr std::string_view name = "Paid in";
 };
 
 }  // namespace schema_lock_test
 
+template <>
+struct casty::schema<schema_lock_test::CallWithNote> : schema_lock_test::Name {};
 template <>
 struct casty::schema<schema_lock_test::Paid> : schema_lock_test::Name {};
 template <>
@@ -158,6 +167,30 @@ TEST_CASE("wire/schema_lock: a finding names the field, the version or the type"
   CHECK(findings<stored<Upcasted>, sent<Upcasted>>(lock).starts_with("Paid in: broken"));
   CHECK(findings<sent<Renamed>>(lock) ==
         "Paid in: broken: the type is removed;Received: no_rollback: the type is new;");
+}
+
+TEST_CASE("wire/schema_lock: a type that is read whole neither gains nor loses a field freely") {
+  const std::string lock = wire::schema_lock<Paid>();
+  const std::string longer = wire::schema_lock<WithNote>();
+  const std::string added = "Paid in: no_rollback: field 2 of Paid in is new";
+  const std::string removed = "Paid in: broken: field 2 of Paid in is removed";
+
+  CHECK(findings<sent<Paid>, stored<Paid>, wire::stored_whole<Paid>>(lock) == "Paid in: same: ;");
+  CHECK(findings<sent<WithNote>, stored<WithNote>>(lock).starts_with(added));
+  CHECK(findings<stored<CallWithNote>>(lock).starts_with(added));
+  CHECK(findings<wire::stored_whole<WithNote>>(lock).starts_with(added));
+  CHECK(findings<sent<Paid>, stored<Paid>>(longer).starts_with(removed));
+  CHECK(findings<wire::stored_whole<Upcasted>>(longer).starts_with(removed));
+}
+
+TEST_CASE("wire/schema_lock: a renamed protocol is broken, if the lock has its name") {
+  const std::string lock = wire::schema_lock<sent<Till>>();
+  const std::string without_name = "#protocol of the till\n" + wire::schema_lock<Paid>();
+
+  CHECK(findings<sent<Till, Register>>(lock) == "Paid in: same: ;");
+  CHECK(findings<sent<Register>>(lock).ends_with(
+      "Till: broken: the protocol is removed or renamed;"));
+  CHECK(findings<sent<Register>>(without_name) == "Paid in: same: ;");
 }
 
 TEST_CASE("wire/schema_lock: a sample shows a change within serialization functions") {
