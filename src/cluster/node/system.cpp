@@ -215,8 +215,8 @@ struct clustered_actor_system::parts {
                        options.waits_for_started || !options.storage.empty()
                            ? std::nullopt
                            : std::optional(options.started_after));
-    membership->services().hosting.storage = options.storage;
-    membership->services().hosting.version = options.version;
+    membership->services().hosting.configure(
+        options, detail::services_of(system)->owned_platform != nullptr);
     membership->services().transfers.awaits_import = options.awaits_import;
     membership->services().shards.set_level_max(options.level_max);
     membership->clients().set_limit(options.clients_max);
@@ -479,7 +479,7 @@ void clustered_actor_system::started() { parts_->node.program_started(); }
 
 journal clustered_actor_system::storage() {
   parts_->services().require_member("storage");
-  return parts_->services().hosting.opened_storage();
+  return parts_->services().hosting.opened_storage(log());
 }
 
 std::vector<cluster_member> clustered_actor_system::members() const {

@@ -90,6 +90,20 @@ std::string addresses_of_sets(const replicated_type& type,
   return text;
 }
 
+// Names a node that has returned with another file than the one for which a shard waits.
+std::string changed_file_text(const replicated_type& type, std::uint32_t shard) {
+  for (const store_id id : type.rows[shard].in_sync) {
+    const store_row& absent = *find_store(type, id);
+    const auto replaces = [&](const store_row& each) {
+      return each.member != 0 && each.address == absent.address;
+    };
+    if (absent.is_durable && std::ranges::any_of(type.stores, replaces)) {
+      return "; " + absent.address + " runs with another file, as after a change of storage";
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 std::set<store_id> copy_reports::expected_files(const std::string& name,
@@ -112,7 +126,7 @@ std::string copy_reports::absent_stores_text(const std::string& name,
   }
   return "all in-sync copies of " + std::string(shards.size() == 1 ? "shard " : "the shards ") +
          shortened(ranges_text(shards), named_ranges_bytes_max) + " are absent, on " +
-         addresses_of_sets(type, shards) +
+         addresses_of_sets(type, shards) + changed_file_text(type, shards.front()) +
          (expected_files(name, type).empty()
               ? "; start these nodes" +
                     std::string(type.stores.front().is_durable ? " with their journals" : "") +

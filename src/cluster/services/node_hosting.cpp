@@ -1,6 +1,13 @@
 #include "cluster/services/node_hosting.hpp"
 
+#include <filesystem>
+#include <fstream>
+#include <system_error>
+
+#include "casty/cluster/options.hpp"
+#include "casty/config/settings.hpp"
 #include "casty/persistence/sqlite_journal.hpp"
+#include "cluster/services/storage_place.hpp"
 #ifdef CASTY_HAS_POSTGRES
 #include "persistence/postgres/open_journal.hpp"
 #endif
@@ -21,6 +28,17 @@ journal open_real(storage_engine engine, const std::string& place) {
   throw error(errc::bad_argument,
               "this casty was built without PostgreSQL; install libpq, and build it again");
 #endif
+}
+
+// Two paths are one storage if they lead to the same file, or if that file was moved.
+bool is_same_sqlite_file(const std::string& former, const std::string& path) {
+  if (!former.starts_with(sqlite_scheme)) {
+    return false;
+  }
+  const std::string former_path = former.substr(sqlite_scheme.size());
+  std::error_code failed;
+  return !std::filesystem::exists(former_path, failed) ||
+         std::filesystem::equivalent(former_path, path, failed);
 }
 
 }  // namespace
@@ -51,7 +69,54 @@ std::vector<wire::detail::named_value> node_hosting::names_for(const std::string
   return found;
 }
 
-journal node_hosting::opened_storage() {
+void node_hosting::configure(const cluster_options& options, bool is_real) {
+  storage = options.storage;
+  version = options.version;
+  if (!is_real) {
+    return;
+  }
+  data_dir_ = options.data_dir;
+  if (const configuration* const config = options.config.get();
+      config != nullptr && !config->cluster_places.empty()) {
+    const std::string& place = config->cluster_places.begin()->second;  // FILE:LINE:COLUMN
+    config_file_ = place.substr(0, place.rfind(':', place.rfind(':') - 1));
+  }
+  for (const char* const path : {"/proc/sys/kernel/hostname", "/proc/sys/kernel/random/boot_id"}) {
+    std::string word;
+    std::ifstream(path) >> word;
+    machine.append(word).append(" ");
+  }
+}
+
+journal node_hosting::open_checked(storage_engine engine, const std::string& place,
+                                   const logger& log) const {
+  std::string shown = engine == storage_engine::postgres ? uri_without_secrets(place) : place;
+  bool had_file = false;
+  if (engine == storage_engine::sqlite) {
+    shown = std::string(sqlite_scheme) + checked_sqlite_path(place, config_file_);
+    std::error_code failed;
+    had_file = std::filesystem::exists(place, failed);
+  }
+  journal opened = open_real(engine, place);
+  log.info("the node has opened its storage", {{"storage", shown}});
+  const std::string former = data_dir_.empty() ? "" : exchange_recorded_storage(data_dir_, shown);
+  if (former == shown && engine == storage_engine::sqlite && !had_file) {
+    log.warning(
+        "the file of storage is gone, while data_dir has stayed; the node begins with an empty "
+        "file, and only replicas on other nodes can fill it",
+        {{"storage", shown}, {"data_dir", data_dir_}});
+  } else if (!former.empty() && former != shown &&
+             !(had_file && is_same_sqlite_file(former, place))) {
+    log.warning(
+        "storage has changed, while data_dir has stayed; unless the new storage has the same data, "
+        "entities may wait or begin empty; restore the former value, or move the data with casty "
+        "cluster export, an empty data_dir and casty cluster import; see docs/storage.md",
+        {{"storage", shown}, {"former", former}, {"data_dir", data_dir_}});
+  }
+  return opened;
+}
+
+journal node_hosting::opened_storage(const logger& log) {
   const std::lock_guard lock(mutex_);
   if (opened_) {
     return *opened_;
@@ -59,7 +124,8 @@ journal node_hosting::opened_storage() {
   const storage_engine engine = kind_of_storage(storage);
   const std::string place =
       engine == storage_engine::sqlite ? storage.substr(sqlite_scheme.size()) : storage;
-  return opened_.emplace(open_simulated ? open_simulated(engine, place) : open_real(engine, place));
+  return opened_.emplace(open_simulated ? open_simulated(engine, place)
+                                        : open_checked(engine, place, log));
 }
 
 }  // namespace casty::cluster

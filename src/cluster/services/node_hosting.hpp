@@ -14,10 +14,12 @@
 #include <vector>
 
 #include "casty/persistence/journal.hpp"
+#include "casty/runtime/log.hpp"
 #include "observe/event_text.hpp"
 #include "runtime/services/measures.hpp"
 
 namespace casty {
+struct cluster_options;
 struct sharding_options;
 namespace sharding {
 struct opening_type;
@@ -36,12 +38,16 @@ enum class storage_engine : std::uint8_t { memory, sqlite, postgres };
 /// @thread  Any. The plain fields are set before the program gets its node.
 class node_hosting {
  public:
+  /// @param is_real  False in a simulation, which must not depend on this machine.
+  void configure(const cluster_options& options, bool is_real);
   /// @throws  See `clustered_actor_system::storage`.
-  [[nodiscard]] journal opened_storage();
+  [[nodiscard]] journal opened_storage(const logger& log);
 
   // As in `cluster_options`.
   std::string storage;
   std::string version;
+  /// The host name and the boot id. They tell apart nodes with the same private address.
+  std::string machine;
   /// Of a simulation. It gets the path or the URI.
   std::function<journal(storage_engine engine, const std::string& place)> open_simulated;
   /// Of the test kit: they come before and after the start of a hosted type.
@@ -56,6 +62,11 @@ class node_hosting {
   detail::locked<std::map<std::string, std::shared_ptr<const observe::known_names>>> names;
 
  private:
+  [[nodiscard]] journal open_checked(storage_engine engine, const std::string& place,
+                                     const logger& log) const;
+
+  std::string data_dir_;
+  std::string config_file_;
   std::mutex mutex_;
   std::optional<journal> opened_;
 };

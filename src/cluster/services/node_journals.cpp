@@ -14,6 +14,7 @@ constexpr std::string_view journal_key_prefix = "journal\n";  // the type follow
 constexpr std::string_view projections_key_prefix = "projections\n";
 constexpr std::string_view holds_key_prefix = "holds\n";
 constexpr std::string_view pinned_key_prefix = "pinned\n";
+constexpr std::string_view database_key_prefix = "database\n";
 constexpr const char* given_up_key = "casty\ngiven up";
 constexpr std::size_t given_up_max = 16;
 // A member counts as an earlier release if its level has not arrived after this time.
@@ -52,21 +53,39 @@ void node_journals::update_levels() {
   }
 }
 
+// The change is posted, so that the other records of the same message are known before it.
+void node_journals::note_writer(member_id writer, bool has_records) {
+  transport_.post([this, writer, has_records] {
+    const std::lock_guard lock(mutex_);
+    if (has_records) {
+      writers_.insert(writer);
+    } else {
+      writers_.erase(writer);
+    }
+  });
+}
+
 bool node_journals::record_changed(member_id writer, const std::string& key,
                                    const std::string* value) {
   std::unique_lock lock(mutex_);
   if (key == level_key) {
     update_levels();
+    lock.unlock();
+    note_writer(writer, value != nullptr);
   } else if (key == given_up_key) {
     update_record(given_up_, writer, value);
   } else if (key.starts_with(projections_key_prefix)) {
     update_record(types_[key.substr(projections_key_prefix.size())].projections, writer, value);
   } else if (key.starts_with(holds_key_prefix)) {
     update_record(types_[key.substr(holds_key_prefix.size())].holds, writer, value);
+  } else if (key.starts_with(database_key_prefix)) {
+    update_record(types_[key.substr(database_key_prefix.size())].databases, writer, value);
   } else if (key.starts_with(pinned_key_prefix)) {
+    const std::string pinned = key.substr(pinned_key_prefix.size());
+    auto files = record_value<std::set<std::string>>(value);
+    types_[pinned].repeated_files.insert(files.begin(), files.end());
     lock.unlock();
-    add_pinned_files(key.substr(pinned_key_prefix.size()),
-                     record_value<std::set<std::string>>(value));
+    add_pinned_files(pinned, std::move(files));
   } else if (!key.starts_with(journal_key_prefix)) {
     return false;
   } else if (const std::string type = key.substr(journal_key_prefix.size()); value == nullptr) {
@@ -93,6 +112,7 @@ void node_journals::member_ended(const member_ending& ending) {
   self_ = {};
   lacks_levels_since_.reset();
   addresses_.clear();
+  writers_.clear();
   std::erase_if(given_up_, [](const auto& each) { return each.first != 0; });
   for (auto& [name, type] : types_) {
     type = {.own = std::move(type.own),
@@ -195,7 +215,8 @@ type_hosts node_journals::hosts_of(const std::string& type) const {
   const std::vector<member_id>& hosts = found->second.hosts;
   type_hosts result{.is_user = found->second.is_user,
                     .is_host = has_number(hosts, self_.member),
-                    .has_hosts = !hosts.empty()};
+                    .has_hosts = !hosts.empty(),
+                    .is_newest_host = !hosts.empty() && hosts.back() == self_.member};
   for (const auto& [member, each] : records_of(type)) {
     if (member == self_.member || !has_number(hosts, member)) {
       continue;
@@ -302,6 +323,42 @@ bool node_journals::has_pinned_file(const std::string& type, const std::string& 
   const std::lock_guard lock(mutex_);
   const auto found = types_.find(type);
   return found != types_.end() && found->second.pinned_files.contains(address);
+}
+
+bool node_journals::is_pinned_file_repeated(const std::string& type,
+                                            const std::string& address) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = types_.find(type);
+  return addresses_.size() <= 1 ||
+         (found != types_.end() && found->second.repeated_files.contains(address));
+}
+
+bool node_journals::has_all_records() const {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::all_of(addresses_, [this](const auto& each) {
+    return each.first == self_.member || writers_.contains(each.first);
+  });
+}
+
+void node_journals::publish_database(const std::string& type, database_record record) {
+  transport_.post([this, type, record] {
+    host_.write_record(
+        std::string(database_key_prefix) + type,
+        record == database_record() ? std::nullopt : std::optional(record_text(record)));
+  });
+}
+
+std::map<std::string, database_record> node_journals::databases_of(const std::string& type) const {
+  const std::lock_guard lock(mutex_);
+  std::map<std::string, database_record> records;
+  if (const auto found = types_.find(type); found != types_.end()) {
+    for (const auto& [member, record] : found->second.databases) {
+      if (addresses_.contains(member)) {
+        records[addresses_.at(member)] = record;
+      }
+    }
+  }
+  return records;
 }
 
 }  // namespace casty::cluster

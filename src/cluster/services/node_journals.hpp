@@ -33,6 +33,15 @@ struct journal_record {
   friend bool operator==(const journal_record&, const journal_record&) = default;
 };
 
+/// The record of one member about a database that may be the wrong one for a type. Both numbers are
+/// ids of journals, or 0. Further fields may be added at the end.
+struct database_record {
+  std::uint64_t found_empty = 0;  // the member has recently stored the type's first claim there
+  std::uint64_t disputed = 0;     // it was found empty, but the member's own database has data
+
+  friend bool operator==(const database_record&, const database_record&) = default;
+};
+
 /// The worst progress of a projection among the parts of one member.
 struct projection_lag {
   std::int64_t seconds = 0;
@@ -74,6 +83,7 @@ struct type_hosts {
   bool is_host = false;
   bool has_hosts = false;
   bool has_checked_host = false;
+  bool is_newest_host = false;
   std::string address = {};      // of the oldest other host that has published a `checked_id`
   std::uint64_t journal_id = 0;  // that id
 };
@@ -116,6 +126,14 @@ class node_journals {
   /// is known as long as one of them runs.
   void publish_pinned_file(const std::string& type, const std::string& address);
   [[nodiscard]] bool has_pinned_file(const std::string& type, const std::string& address) const;
+  /// Whether that fact would outlast this node. Also true without other members.
+  [[nodiscard]] bool is_pinned_file_repeated(const std::string& type,
+                                             const std::string& address) const;
+  /// Whether records of each other member have arrived since this node has joined.
+  [[nodiscard]] bool has_all_records() const;
+  void publish_database(const std::string& type, database_record record);
+  /// The records of the other members, by their addresses.
+  [[nodiscard]] std::map<std::string, database_record> databases_of(const std::string& type) const;
 
  private:
   struct known_type {
@@ -128,9 +146,12 @@ class node_journals {
     std::map<member_id, projection_record> projections = {};  // of the others
     std::map<member_id, deletion_holds> holds = {};           // 0: of this node
     std::set<std::string> pinned_files = {};
+    std::set<std::string> repeated_files = {};  // those that another member has published
+    std::map<member_id, database_record> databases = {};
   };
 
   void update_levels();
+  void note_writer(member_id writer, bool has_records);
   /// This node has left its cluster for another one, so the claims of that cluster do not count.
   void cluster_given_up(std::uint64_t cluster_id);
   void add_pinned_files(const std::string& type, std::set<std::string> addresses);
@@ -148,6 +169,7 @@ class node_journals {
   claimant self_;
   std::optional<duration> lacks_levels_since_;
   std::map<member_id, std::string> addresses_;
+  std::set<member_id> writers_;  // whose records have arrived
   std::map<std::string, known_type> types_;
   std::map<member_id, std::vector<std::uint64_t>> given_up_;  // ids of clusters; 0: by this node
 };

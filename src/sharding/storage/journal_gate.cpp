@@ -1,5 +1,6 @@
 #include "sharding/storage/journal_gate.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -7,6 +8,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "casty/cluster/system.hpp"
 #include "persistence/streams/stream_store.hpp"
 #include "runtime/system/own_actors.hpp"
 #include "sharding/storage/journal_keeper.hpp"
@@ -45,6 +47,12 @@ class gate {
   }
 
   void take(member_joined /*joined*/) {
+    // After a restart of all nodes, the disk may be lost before any entity has started again.
+    if (settings_.accepted && is_pinned_file(*settings_.accepted) &&
+        has_claims(*settings_.accepted)) {
+      settings_.services->journals.publish_pinned_file(settings_.type,
+                                                       node_of(ctx_.system()).address());
+    }
     if (settings_.checked) {
       keeper_of(*settings_.checked).actor.tell(journal_review{});
       publish();
@@ -101,6 +109,11 @@ class gate {
     const streams::stream_source* const file = detail::journal_access::streams_of(store);
     return !settings_.may_move && file != nullptr &&
            file->medium() != streams::store_medium::memory;
+  }
+
+  [[nodiscard]] bool has_claims(const journal& file) const {
+    return std::ranges::count(detail::journal_access::streams_of(file)->contents().claims,
+                              settings_.guard.system + '/' + settings_.type) != 0;
   }
 
   void forget(const known_keeper& keeper) {

@@ -12,6 +12,7 @@
 #include "persistence/claim_lister.hpp"
 #include "runtime/actor/journal_times.hpp"
 #include "runtime/services/system_services.hpp"
+#include "sharding/storage/database_guard.hpp"
 #include "sharding/storage/journal_claims.hpp"
 #include "sharding/storage/prefix_check.hpp"
 
@@ -33,6 +34,8 @@ constexpr duration watch_interval = duration::seconds(5);  // see `keeper_settin
 constexpr duration mismatch_interval = duration::seconds(5);
 // Hosts whose program does not set `sharding_options::journal` publish nothing in this time.
 constexpr duration record_timeout = duration::seconds(2);
+// Members that have failed, or run an earlier release, never send the awaited records.
+constexpr duration pinned_gossip_timeout = duration::seconds(2);
 
 // Handles one request at a time. While it waits, all later requests would wait for the same.
 class keeper {
@@ -41,8 +44,27 @@ class keeper {
       : ctx_(ctx),
         self_(detail::ref_access::get(ctx.self()).actor),
         settings_(std::move(settings)),
-        entity_(claims_entity(ctx.system().name(), settings_.type)) {
+        entity_(claims_entity(ctx.system().name(), settings_.type)),
+        is_database_(settings_.is_checked && dynamic_cast<detail::claim_lister*>(
+                                                 settings_.journal.lock().get()) != nullptr),
+        database_(self_, settings_.guard, address()) {
     watch_later();
+    if (is_database_) {
+      tick();
+    }
+  }
+
+  void tick() {
+    ctx_.timers().once("tick", database_tick{}, claim_renewal_interval);
+    const std::shared_ptr<event_journal> store = settings_.journal.lock();
+    const cluster::claimant self = settings_.services->journals.self();
+    if (store == nullptr || self.member == 0 || !is_loaded_) {
+      return;
+    }
+    report(self);
+    if (!claims_.empty() && claims_.back().cluster_id == self.cluster_id) {
+      database_.renew(*store);
+    }
   }
 
   task<behavior<keeper_messages>> handle(admission_request request) {
@@ -75,6 +97,7 @@ class keeper {
       co_return behaviors::same;
     }
     checks_.reset();
+    database_.end_wait();
     hosts_seen_at_.reset();
     is_loaded_ = false;
     const admission decided = co_await decide(store, nullptr, 0);
@@ -129,9 +152,10 @@ class keeper {
       if (lacks_pinned_data()) {
         co_return admission{.status = refuse_new_file(request.self)};
       }
-      // The records of the other members arrive with their levels.
-      const bool awaits_records = settings_.is_pinned_file && claims_.empty() &&
-                                  request.self.levels == cluster::member_levels::unknown;
+      if (std::string refusal = database_.refusal(); !refusal.empty()) {
+        co_return admission{.status = {errc::conflict, std::move(refusal)}};
+      }
+      const bool awaits_records = settings_.is_pinned_file && awaits_pinned_gossip(request.self);
       const claim_step step = awaits_records ? claim_step{wait} : next_step(claims_, request);
       if (step.next == admit ||
           (token == nullptr && !awaits_records && (step.next == raise || step.next == wait))) {
@@ -183,6 +207,21 @@ class keeper {
     return settings_.is_pinned_file && claims_.empty() && !settings_.guard.starts_empty &&
            !settings_.services->awaits_import() &&
            settings_.services->journals.has_pinned_file(settings_.type, address());
+  }
+
+  // A new file waits for what the other members know about this address. The first event waits
+  // until one of them knows about the file, because this node may lose its disk right afterwards.
+  [[nodiscard]] bool awaits_pinned_gossip(const cluster::claimant& self) {
+    const cluster::node_journals& journals = settings_.services->journals;
+    if (std::exchange(gossiping_member_, self.member) != self.member) {
+      gossip_deadline_ = now() + pinned_gossip_timeout;
+    }
+    if (now() >= gossip_deadline_ || self.levels == cluster::member_levels::too_low) {
+      return false;
+    }
+    return claims_.empty() ? !journals.has_all_records()
+                           : reported_.journal_id != 0 &&
+                                 !journals.is_pinned_file_repeated(settings_.type, address());
   }
 
   [[nodiscard]] journal_status refuse_new_file(const cluster::claimant& self) {
@@ -264,6 +303,12 @@ class keeper {
     is_loaded_ = !status.failed();
     if (is_loaded_) {
       claims_.push_back(appended);
+      if (is_database_) {
+        database_.renew(*store);
+        if (claims_.size() == 1) {
+          database_.found_empty(appended.journal_id);
+        }
+      }
       co_await look_for_other_names(store);
     } else if (status.failure == errc::unavailable) {
       co_await wait_for_journal(status);
@@ -317,18 +362,40 @@ class keeper {
       if (hosts.journal_id != missing_id_ || now() - loaded_at_ >= mismatch_interval) {
         is_loaded_ = false;
         (void)co_await load(store);
+        database_.end_wait();
         compare_with(hosts);
+        if (is_database_ && is_loaded_) {
+          auto comparing = database_.compare(store, claims_, hosts.journal_id);
+          co_await comparing;
+        }
       }
     } else if (missing_id_ != 0) {
       co_return;  // the hosts with the other journal may return
     } else if (!hosts.has_hosts && self.levels != cluster::member_levels::unknown) {
-      shards().host(settings_.type, self.levels == cluster::member_levels::sufficient);
+      auto checking = is_unoccupied(store);
+      const bool may_host = co_await checking;
+      if (may_host) {
+        shards().host(settings_.type, self.levels == cluster::member_levels::sufficient);
+      }
     } else if (hosts.has_hosts && !hosts.has_checked_host) {
       hosts_seen_at_ = hosts_seen_at_.value_or(now());
       if (now() - *hosts_seen_at_ >= record_timeout) {
         shards().host(settings_.type, false);
       }
     }
+  }
+
+  // If the claims are unreadable, the entities report that when they start.
+  task<bool> is_unoccupied(const journal& store) {
+    if (!is_database_) {
+      co_return true;
+    }
+    is_loaded_ = false;
+    (void)co_await load(store);
+    auto checking = database_.may_host(store, claims_);
+    const bool may_host = co_await checking;
+    report(settings_.services->journals.self());
+    co_return may_host;
   }
 
   void compare_with(const cluster::type_hosts& hosts) {
@@ -348,6 +415,9 @@ class keeper {
   }
 
   [[nodiscard]] std::string refusal_text() const {
+    if (database_.occupant() != 0) {
+      return database_.refusal();
+    }
     if (reported_.successor == 0) {
       return "the journal has later epochs than this cluster, which cannot raise its own; update "
              "casty on all members";
@@ -361,7 +431,8 @@ class keeper {
     if (is_loaded_) {
       const claim* const own = claim_of(claims_, self.cluster_id);
       current.journal_id = own == nullptr ? 0 : own->journal_id;
-      current.successor = successors_of(claims_, self).empty() ? 0 : key_of(claims_.back());
+      current.successor =
+          successors_of(claims_, self).empty() ? database_.occupant() : key_of(claims_.back());
     } else if (current.cluster_id != self.cluster_id) {
       current = {};
     }
@@ -371,10 +442,15 @@ class keeper {
         current.journal_id != former.journal_id) {
       settings_.services->journals.publish_pinned_file(settings_.type, address());
     }
+    if (is_database_) {
+      database_.review_disputes(current.journal_id);
+    }
     if (current.successor != 0 && is_loaded_) {
       reported_.problem = refusal_text();
+    } else if (!outage_.empty()) {
+      reported_.problem = outage_;
     } else {
-      reported_.problem = outage_.empty() ? mismatch_ : outage_;
+      reported_.problem = mismatch_.empty() ? database_.refusal() : mismatch_;
     }
     if (current.successor != 0 && former.successor == 0) {
       ctx_.log().error("another cluster uses the journal of a type of entities",
@@ -390,6 +466,8 @@ class keeper {
   detail::cell* self_;
   keeper_settings settings_;
   std::string entity_;  // whose events are the claims
+  bool is_database_;    // the type names this journal, and it is on a server
+  database_guard database_;
 
   std::vector<claim> claims_;
   bool is_loaded_ = false;
@@ -406,6 +484,9 @@ class keeper {
   std::optional<duration> hosts_seen_at_;
   std::uint64_t missing_id_ = 0;  // of the hosts, which this journal lacks
   std::string mismatch_;
+
+  cluster::member_id gossiping_member_ = 0;  // the incarnation to which the deadline applies
+  duration gossip_deadline_;
 };
 
 }  // namespace
@@ -417,6 +498,10 @@ behavior<keeper_messages> journal_keeper(keeper_settings settings) {
     return behaviors::receive<keeper_messages>(
         [state](context& /*ctx*/, admission_request&& request) {
           return state->handle(std::move(request));
+        },
+        [state](database_tick /*tick*/) {
+          state->tick();
+          return behaviors::same;
         },
         [state](context& /*ctx*/, journal_review /*review*/) { return state->review(); });
   });

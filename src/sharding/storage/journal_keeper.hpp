@@ -18,7 +18,9 @@ namespace casty::sharding {
 /// Makes the keeper do what no entity waits for: the check of `sharding_options::journal`, and the
 /// return of a replaced cluster.
 struct journal_review {};
-struct keeper_messages : protocol<detail::admission_request, journal_review> {};
+/// The timer of a `database_guard`.
+struct database_tick {};
+struct keeper_messages : protocol<detail::admission_request, journal_review, database_tick> {};
 
 /// The part of a `cluster::journal_record` that is about one journal.
 struct keeper_report {

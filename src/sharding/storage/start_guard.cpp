@@ -122,7 +122,7 @@ journal_status start_guard::check(const journal& store) const {
 
 void start_guard::check_claims(const std::vector<std::string>& claims) const {
   if (!starts_empty) {
-    cluster::found_data found{.new_type = type};
+    cluster::found_data found{.new_type = type, .is_in_database = true};
     add_other_claims(found, claims, *this);
     services->shards.warn_if_unused(std::move(found));
   }

@@ -239,6 +239,37 @@ TEST_CASE("sharding/storage/start_guard: a renamed type warns once, and a late t
   }
 }
 
+TEST_CASE("sharding/storage/start_guard: started() reports a renamed type, but no added one") {
+  for (const casty::sharding_options& options : {pinned(), replicated()}) {
+    for (const bool is_added : {false, true}) {
+      run_bank(one_node(), [&](changing_bank& bank) {
+        bank.run_once(options, "savings");
+        REQUIRE(bank.spawn(0, options) == "");
+        REQUIRE(bank.spawn(0, options, is_added ? "savings" : "carts") == "");
+
+        bank.c[0].system().started();
+
+        CHECK(bank.deposit());
+        CHECK(bank.logged("savings new_types") == (is_added ? 0 : 1));
+      });
+    }
+  }
+}
+
+TEST_CASE("sharding/storage/start_guard: shards that wait for a former file name the new one") {
+  simulation::options options = one_node();
+  options.node.data_dir = "data";
+  run_bank(options, [](changing_bank& bank) {
+    bank.run_once(replicated());
+
+    bank.files.emplace(0, bank.c[0].journal("other"));
+    REQUIRE(bank.spawn(0, replicated()) == "");
+
+    CHECK(support::error_text(bank.deposit()).c_str() ==
+          doctest::Contains("node0:1 runs with another file"));
+  });
+}
+
 TEST_CASE("sharding/storage/start_guard: a renamed cluster warns, and is refused the other form") {
   const simulation::disk_image image = disk_after(pinned());
   simulation::options options = one_node();

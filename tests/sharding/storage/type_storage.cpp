@@ -80,4 +80,48 @@ TEST_CASE("sharding/storage/type_storage: pinned shards wait for their file, unl
   (void)simulation::run(options, program, scenario);
 }
 
+// With a replicated type, the levels of the members are known before their records have arrived.
+TEST_CASE("sharding/storage/type_storage: pinned shards refuse the empty disk after a power cut") {
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+    CAPTURE(seed);
+    const bool has_replicated_type = seed % 2 == 0;
+    const bool restarts_all = seed % 3 == 0;
+    std::map<unsigned, casty::sharded_ref<support::Account>> accounts;
+    const auto program = [&](simulation::node& node) {
+      const casty::journal journal = node.journal("bank");
+      const casty::sharding_options options{
+          .num_shards = 2, .pinned_to = {simulation::address_of(1)}, .journal = journal};
+      accounts.insert_or_assign(node.number(),
+                                support::spawn_stored_accounts(node, journal, options));
+      if (has_replicated_type) {
+        const casty::journal copies = node.journal("copies");
+        (void)support::spawn_stored_accounts(node, copies, support::in_streams.options_with(copies),
+                                             "savings");
+      }
+    };
+    simulation::options options = support::three_founders(seed);
+    options.length = {};
+    (void)simulation::run(options, program, [&](simulation::cluster& c) {
+      const auto deposit = [&] {
+        return c[1].system().ask<Deposit>(accounts.at(1)["a"], 100).within(30s).wait();
+      };
+      support::settle_shards(c);
+      REQUIRE(deposit().value() == 100);
+      if (restarts_all) {
+        for (unsigned each = 0; each < 3; ++each) {
+          c[each].kill();
+          c[each].start();
+        }
+        support::settle_shards(c);
+      }
+
+      c[1].cut_power();
+      c[1].wipe_disk();
+      c[1].start();
+
+      CHECK(support::error_text(deposit()).c_str() == doctest::Contains("is not the file"));
+    });
+  }
+}
+
 }  // namespace

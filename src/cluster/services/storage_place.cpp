@@ -1,0 +1,57 @@
+#include "cluster/services/storage_place.hpp"
+
+#include <filesystem>
+#include <fstream>
+#include <system_error>
+
+#include "core/reject_if.hpp"
+
+namespace casty::cluster {
+
+std::string checked_sqlite_path(const std::string& path, const std::string& config_file) {
+  namespace fs = std::filesystem;
+  std::error_code failed;
+  const fs::path file = fs::absolute(path, failed);
+  if (failed) {
+    return path;
+  }
+  // The journal reports a path that cannot be examined.
+  if (fs::exists(file, failed) || failed) {
+    return file.string();
+  }
+  const std::string creation = "storage would create the empty file '" + file.string() + "'";
+  constexpr const char* spaces = " \t\r\n";
+  reject_if(path.find_first_of(spaces) == 0 || path.find_last_of(spaces) == path.size() - 1,
+            creation + "; remove the white space around the path");
+  reject_if(path.starts_with("file:") || file.filename().string().find('?') != std::string::npos,
+            creation + R"(; it takes a plain path, without "file:" and parameters)");
+  const fs::path original = fs::absolute(fs::path(config_file).parent_path() / path, failed);
+  reject_if(fs::exists(original, failed),
+            creation + ", but '" + original.string() +
+                "' exists beside the configuration; start the node in the folder of the "
+                "configuration, or give storage an absolute path");
+  return file.string();
+}
+
+std::string uri_without_secrets(std::string_view uri) {
+  uri.remove_prefix(uri.find("://") + 3);
+  if (const auto user_end = uri.rfind('@'); user_end != std::string_view::npos) {
+    // After a question mark, the rest may belong to a password in a parameter.
+    uri.remove_prefix(uri.find('?') < user_end ? uri.size() : user_end + 1);
+  }
+  return "postgresql://" + std::string(uri.substr(0, uri.find('?')));
+}
+
+std::string exchange_recorded_storage(const std::string& data_dir, const std::string& storage) {
+  const std::filesystem::path record = std::filesystem::path(data_dir) / "storage.txt";
+  std::string former;
+  if (std::ifstream file(record); !std::getline(file, former).good()) {
+    former.clear();  // a line without its end was not written completely
+  }
+  if (former != storage) {
+    std::ofstream(record) << storage << '\n';
+  }
+  return former;
+}
+
+}  // namespace casty::cluster

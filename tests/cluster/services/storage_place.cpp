@@ -1,0 +1,99 @@
+#include "cluster/services/storage_place.hpp"
+
+#include <filesystem>
+#include <mutex>
+#include <string>
+#include <system_error>
+
+#include <doctest/doctest.h>
+
+#include "casty/cluster/system.hpp"
+#include "casty/config/load.hpp"
+#include "runtime/services/log_sink.hpp"
+#include "support/folder.hpp"
+
+namespace storage_place_test {
+
+namespace fs = std::filesystem;
+using doctest::Contains;
+
+// The working directory of a test.
+struct project {
+  project() { fs::current_path(files.file("")); }
+  ~project() {
+    std::error_code ignored;
+    fs::current_path(former, ignored);
+  }
+
+  // Returns the log of the node, and then its error.
+  [[nodiscard]] std::string start(const std::string& storage) const {
+    files.put(files.file("casty.toml"),
+              "[cluster]\nport = 0\ndata_dir = 'state'\nstorage = '" + storage + "'");
+    std::mutex mutex;
+    std::string text;
+    casty::cluster_options options = casty::cluster_options_of(casty::load_config());
+    options.workers = 1;
+    options.log = casty::log_level::info;
+    options.log_to = [&](const casty::log_line& line) {
+      const std::lock_guard lock(mutex);
+      text.append(line.text).append(casty::detail::text_of(line.fields));
+    };
+    try {
+      (void)casty::clustered_actor_system(options).storage();
+    } catch (const casty::error& refused) {
+      text += refused.what();
+    }
+    fs::remove("state/cluster.db");  // it has the port of this start
+    return text;
+  }
+
+  fs::path former = fs::current_path();
+  support::folder files;
+};
+
+TEST_CASE_FIXTURE(project, "cluster/services/storage_place: a subfolder gets no second file") {
+  CHECK(start("sqlite:e.db").c_str() == Contains(fs::absolute("e.db").c_str()));
+  fs::create_directory("build");
+  fs::current_path("build");
+
+  CHECK(start("sqlite:e.db").c_str() == Contains("exists beside the configuration"));
+  CHECK_FALSE(fs::exists("e.db"));
+
+  CHECK(start("sqlite:other.db").c_str() == Contains("has opened its storage"));
+  fs::rename("other.db", "e.db");
+  CHECK(start("sqlite:e.db").c_str() == Contains("has opened its storage"));
+}
+
+TEST_CASE_FIXTURE(project, "cluster/services/storage_place: a misread path is not created") {
+  for (const std::string path : {" e.db", "e.db ", "e.db?mode=rwc", "file:e.db"}) {
+    CHECK(start("sqlite:" + path).c_str() == Contains("would create the empty file"));
+    CHECK_FALSE((fs::exists(path) || fs::exists("e.db")));
+
+    files.put(path, "");
+    CHECK(start("sqlite:" + path).c_str() == Contains("has opened its storage"));
+  }
+}
+
+TEST_CASE_FIXTURE(project, "cluster/services/storage_place: data_dir reveals another storage") {
+  const Contains warning("while data_dir has stayed");
+  for (const char* const same : {"sqlite:a.db", "sqlite:a.db", "sqlite:./a.db"}) {
+    CHECK(start(same).c_str() != warning);
+  }
+  fs::rename("a.db", "moved.db");
+  CHECK(start("sqlite:moved.db").c_str() != warning);
+
+  CHECK(start("sqlite:b.db").c_str() == Contains("storage has changed"));
+  fs::remove("b.db");
+  CHECK(start("sqlite:b.db").c_str() == Contains("the file of storage is gone"));
+  CHECK(start("memory").c_str() == Contains("storage has changed"));
+}
+
+TEST_CASE("cluster/services/storage_place: the shown URI has no password") {
+  using casty::cluster::uri_without_secrets;
+  CHECK(uri_without_secrets("postgres://me:a@b/c@db:5/bank?password=x") ==
+        "postgresql://db:5/bank");
+  CHECK(uri_without_secrets("postgresql://me:a?b@db/bank") == "postgresql://");
+  CHECK(uri_without_secrets("postgresql://db/bank?password=a@b") == "postgresql://");
+}
+
+}  // namespace storage_place_test
