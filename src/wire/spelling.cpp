@@ -109,6 +109,18 @@ void warn_once(std::string_view other, const std::string& statement) {
 
 }  // namespace
 
+bool may_be_name_from_clang(const detail::spelled_text& own, std::string_view other) {
+  return own.spelled.author == detail::spelled_by::gcc &&
+         abbreviates(other, own.text, [](std::string_view /*scope*/) { return true; });
+}
+
+bool differ_only_in_namespaces(std::string_view one, std::string_view other) {
+  const auto unqualified = [](std::string_view name) { return name.substr(name.rfind(':') + 1); };
+  const std::string left = with_common_times(one);
+  const std::string right = with_common_times(other);
+  return std::ranges::equal(names_in(left), names_in(right), {}, unqualified, unqualified);
+}
+
 void warn_of_assumed(std::string_view own, std::string_view other) {
   warn_once(other, " is read as " + std::string(own) +
                        ", because compilers spell inline namespaces differently; if these are two "
@@ -116,8 +128,9 @@ void warn_of_assumed(std::string_view own, std::string_view other) {
 }
 
 void warn_of_skipped(std::string_view own, std::string_view other) {
-  warn_once(other, " is skipped; if it is another compiler's name for " + std::string(own) +
-                       ", add it to casty::schema<Type>::former_names");
+  warn_once(other,
+            " is skipped; if it is another compiler's name for " + std::string(own) +
+                ", add it to casty::schema<Type>::former_names; otherwise set its name there");
 }
 
 respelled_text respell(const detail::spelled_text& own, std::string_view other) {

@@ -18,6 +18,11 @@ struct respelled_text {
 /// contains both spellings, they are two types.
 [[nodiscard]] respelled_text respell(const detail::spelled_text& own, std::string_view other);
 
+/// Whether g++ has spelled `own`, and `other` is that name without some of its namespaces.
+[[nodiscard]] bool may_be_name_from_clang(const detail::spelled_text& own, std::string_view other);
+/// Compares two descriptions. The units of times may differ, too.
+[[nodiscard]] bool differ_only_in_namespaces(std::string_view one, std::string_view other);
+
 /// These functions write to stderr, once for each `own`.
 void warn_of_assumed(std::string_view own, std::string_view other);
 void warn_of_skipped(std::string_view own, std::string_view other);

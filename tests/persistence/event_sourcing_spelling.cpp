@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <string_view>
 
 #include <doctest/doctest.h>
 
@@ -70,6 +71,40 @@ TEST_CASE("persistence/event_sourcing: a name that fits two events stays unknown
   const casty::stored_value stored{casty::stored_type({"A", 1, "A/1{}"}), {}};
 
   CHECK_FALSE(casty::detail::respell_event(stored, events, casty::detail::unknown_events::fail));
+}
+
+TEST_CASE("persistence/event_sourcing: a projection's offset does not pass an uncertain spelling") {
+  const casty::journal journal = casty::in_memory_journal();
+  pay<spelled::OtherPaid>(journal);
+  std::uint64_t offset = 0;
+  casty::testkit::test_system system(1);
+
+  system.spawn(behaviors::project(casty::projection{
+      .journal = journal,
+      .offset = [&offset] { return offset; },
+      .on_event = casty::on_positioned_event<spelled::Paid>([](spelled::Paid /*event*/) {}),
+      .on_page = [&offset](std::uint64_t position) { offset = position; }}));
+  system.drain();
+
+  CHECK((offset != 0) == spelled::is_clang);
+}
+
+TEST_CASE("persistence/event_sourcing: a projection still skips other types with a similar name") {
+  using casty::wire::detail::spelled_by;
+  const auto read_as = [](std::string_view description, spelled_by author = spelled_by::gcc) {
+    const casty::wire::detail::spelled_text own{description.substr(0, description.find('/')),
+                                                {author}};
+    return casty::detail::respell_event({casty::stored_type({"a::A", 1, "a::A/1{i64}"}), {}},
+                                        {&own, 1}, casty::detail::unknown_events::skipped,
+                                        {&description, 1})
+        .has_value();
+  };
+
+  CHECK_THROWS_WITH(read_as("a::v1::A/1{i64}"), doctest::Contains("former_names"));
+  CHECK_FALSE(read_as("a::v1::A/1{i64}", spelled_by::user));
+  CHECK_FALSE(read_as("a::v2::A/1{i64,i32}"));
+  CHECK_FALSE(read_as("a::cards::A/1{i64}"));
+  CHECK_FALSE(read_as("b::A/1{i64}"));
 }
 
 }  // namespace
