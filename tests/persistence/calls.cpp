@@ -330,6 +330,10 @@ TEST_CASE("persistence/calls: a dropped call is unanswered if the protocol lists
     const Books books = c[0].system().ask<Read>(tills["a"]).get();
     CHECK(books.count(entry_kind::unanswered, 1) == 1);
     CHECK(books.entries.size() == 2);
+    const std::string shown = support::work_order(c, "tills", "a", "show", "");
+    CHECK(shown.find("call:" + key_of_dig) != std::string::npos);
+    CHECK(shown.find(R"("state":"ended")") != std::string::npos);
+    CHECK(shown.find("dropped by an operator") != std::string::npos);
     CHECK(c[0].system().erase(tills["a"]).get());
   });
 }

@@ -82,10 +82,8 @@ void call_monitor::ended_unanswered(const call_offer& call) const {
   }
   warn(meter_->end_log, "a call has reached its time limit, and is unanswered", call.entity,
        call.reminder_key, reason);
-  stuck_reasons& kept = system_->measures.stuck_work;
-  kept.note({prefix_ + call.entity, last_unanswered_reason}, reason);
-  kept.note({prefix_ + call.entity, last_unanswered_call},
-            item + ' ' + std::to_string(call.deadline) + ' ' + meter_->name);
+  note_ended_call(*system_, prefix_ + call.entity,
+                  {.name = item, .message = meter_->name, .time = call.deadline, .reason = reason});
 }
 
 // Each line may stand for a payment that someone has to reconcile, so none is left out.
@@ -149,6 +147,21 @@ std::string last_failure_of_call(hosted_meter& type, const std::string& item) {
     }
   }
   return {};
+}
+
+void note_ended_call(system_services& system, const std::string& entity, const work_item& call) {
+  stuck_reasons& kept = system.measures.stuck_work;
+  kept.note({entity, last_unanswered_reason}, call.reason);
+  kept.note({entity, last_unanswered_call},
+            call.name + ' ' + std::to_string(call.time) + ' ' + call.message);
+}
+
+void note_dropped_call(system_services& system, const std::string& entity, work_item dropped) {
+  if (dropped.name.starts_with(item_of_reminder(call_prefix))) {
+    dropped.time = whole_ms(system.shared_wall_time());
+    dropped.reason = "dropped by an operator";  // the program `casty` recognizes this text
+    note_ended_call(system, entity, dropped);
+  }
 }
 
 void add_last_unanswered_call(const system_services& system, const std::string& entity,

@@ -46,7 +46,11 @@ class call_monitor {
 
 /// Empty if no runner of the type knows a failure of this item.
 [[nodiscard]] std::string last_failure_of_call(hosted_meter& type, const std::string& item);
-/// Adds the entity's last call that has reached its time limit, if this node still remembers it.
+/// Remembers a call that has ended without a reply, in place of the entity's previous one.
+void note_ended_call(system_services& system, const std::string& entity, const work_item& call);
+/// The same for an item that an operator has dropped, if it is a call.
+void note_dropped_call(system_services& system, const std::string& entity, work_item dropped);
+/// Adds the entity's last call that has ended without a reply, if this node still remembers it.
 void add_last_unanswered_call(const system_services& system, const std::string& entity,
                               work_listing& listing);
 
