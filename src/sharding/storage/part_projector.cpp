@@ -12,6 +12,7 @@
 #include "runtime/services/printable_text.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/storage/journal_calls.hpp"
+#include "sharding/storage/offset_check.hpp"
 #include "sharding/storage/projection_marks.hpp"
 #include "sharding/storage/read_model.hpp"
 #include "sharding/storage/shard_access.hpp"
@@ -72,6 +73,8 @@ class part_projector {
       }
     } catch (...) {
       report_failure(detail::current_failure().detail);
+      // The handlers survive only a failure of the journal, which may return with fewer events.
+      is_position_checked_ = is_position_checked_ && !model_.has_handlers();
       pause_ = model_.take_progress() ? duration() : pause_;
       checks_retirement_at_ = duration();
       delay = longer_pause(failure_pause_max);
@@ -95,12 +98,10 @@ class part_projector {
   }
 
   [[nodiscard]] bool has_unsaved_position() const noexcept {
-    return epoch_ == token_->epoch && offset_.stored() &&
+    return epoch_ == token_->epoch && is_position_checked_ && offset_.stored() &&
            model_.handled().position > *offset_.stored();
   }
-  [[nodiscard]] task<void> save_offset() {
-    return offset_.save(model_.handled().position, model_.handled().marker);
-  }
+  [[nodiscard]] task<void> save_offset() { return offset_.save(model_.handled()); }
   // No other member runs the projection, and the stream still has the history of this epoch.
   [[nodiscard]] bool owns_part_in(std::uint64_t epoch) const noexcept {
     return epoch == token_->epoch && !token_->is_retired && access_->has_lease() &&
@@ -133,6 +134,9 @@ class part_projector {
     if (!model_.has_handlers()) {
       co_await make_handlers();
     }
+    if (!is_position_checked_) {
+      co_await check_position();
+    }
     const std::size_t count_max = model_.page_size();
     auto reading = checked_call<event_stream_page>(self_, [&](reply_to<event_stream_page> done) {
       (*access_->store())->read(model_.handled().position, count_max, std::move(done));
@@ -142,7 +146,7 @@ class part_projector {
       auto beginning = save_first_offset(!page.events.empty());
       co_await beginning;
     }
-    if (!has_valid_position()) {
+    if (!has_valid_position() || !is_position_checked_) {
       co_return longer_pause(waiting_pause_max);
     }
     auto taking = model_.take_page(page, read_model::permission_check([this] { return check(); }));
@@ -172,8 +176,9 @@ class part_projector {
     co_await loading;
     const bool is_same = std::exchange(origin_, offset_.origin()) == offset_.origin();
     if (!is_same || !offset_.stored() || *offset_.stored() > model_.handled().position) {
-      model_.move_to({offset_.stored().value_or(0), offset_.marker()});
+      model_.move_to({offset_.stored().value_or(0), offset_.marker(), offset_.last_event()});
     }
+    is_position_checked_ = false;
     renews_at_ = duration();
     epoch_ = epoch;
   }
@@ -184,11 +189,41 @@ class part_projector {
       throw error(errc::unavailable, "the shard has closed while the projection started");
     }
     if (offset_.stored()) {
+      const std::uint64_t known = model_.handled().position;
       co_await model_.resume(std::move(made));
+      is_position_checked_ = is_position_checked_ && model_.handled().position == known;
     } else {
-      auto beginning = model_.begin(std::move(made), access_->status(), origin_);
+      part_status status = access_->status();
+      if (has_lost_events_) {
+        status.continued.clear();
+      }
+      auto beginning = model_.begin(std::move(made), std::move(status), origin_);
       begins_anew_ = co_await beginning;
     }
+  }
+
+  // A loss that casty has not recorded has the same consequence as one that it has.
+  task<void> check_position() {
+    bool is_lost = false;
+    if (offset_.stored()) {
+      auto checking = has_lost_handled_events(self_, *access_->store(), &type_->layout(), part_,
+                                              model_.name(), model_.handled());
+      is_lost = co_await checking;
+    }
+    if (is_lost && has_valid_position()) {
+      ctx_.log().error(
+          "the journal has lost events that a projection has handled, as after a restore; the "
+          "projection must begin again",
+          {{"type", type_->layout().type},
+           {"projection", model_.name()},
+           {"part", part_},
+           {"offset", model_.handled().position}});
+      co_await offset_.discard();
+      has_lost_events_ = true;
+      model_.move_to({});
+      co_await make_handlers();
+    }
+    is_position_checked_ = has_valid_position();
   }
 
   // The first offset records the reset. It waits for an event or a gap, so that an unused stream
@@ -325,10 +360,12 @@ class part_projector {
   projection_offset offset_;
   projection_marks marks_;
 
-  position_origin origin_;           // of the position of `model_`
-  std::uint64_t epoch_ = 0;          // in which it was loaded; 0: none
-  bool begins_anew_ = false;         // at the first event, and has not searched for gaps yet
-  bool has_searched_early_ = false;  // before the first event, and so before its entry in the list
+  position_origin origin_;            // of the position of `model_`
+  std::uint64_t epoch_ = 0;           // in which it was loaded; 0: none
+  bool begins_anew_ = false;          // at the first event, and has not searched for gaps yet
+  bool has_searched_early_ = false;   // before the first event, and so before its entry in the list
+  bool is_position_checked_ = false;  // until then, it is neither used nor saved
+  bool has_lost_events_ = false;      // so the projection cannot continue behind an import
   duration save_at_;
   duration renews_at_;
   duration checks_retirement_at_;

@@ -19,6 +19,7 @@ task<void> projection_offset::load(std::uint64_t import_id) {
   origin_ = {import_id};
   stored_.reset();
   marker_ = 0;
+  last_event_ = 0;
   for (const std::string_view name : marks_of_losses) {
     auto checking = reply_of_journal(begin_snapshot_load(self_, store_, name));
     const snapshot_result mark = co_await checking;
@@ -33,23 +34,32 @@ task<void> projection_offset::load(std::uint64_t import_id) {
   if (position_origin{state.import_id, state.loss_epoch} == origin_) {
     stored_ = found.newest->sequence;
     marker_ = state.marker;
+    last_event_ = state.last_event;
   } else {
-    auto deleting = write(0, 0, 0);
-    co_await deleting;
+    co_await discard();
   }
 }
 
-task<void> projection_offset::save(std::uint64_t position, std::uint64_t marker) {
-  auto saving = write(position, marker, 1);
+task<void> projection_offset::save(handled_events handled) {
+  auto saving = write(handled, 1);
   co_await saving;
-  stored_ = position;
-  marker_ = marker;
+  stored_ = handled.position;
+  marker_ = handled.marker;
+  last_event_ = handled.last_event;
 }
 
-task<void> projection_offset::write(std::uint64_t position, std::uint64_t marker,
-                                    std::uint32_t keep) const {
-  const offset_state state{origin_.import_id, origin_.loss_epoch, marker};
-  return write_snapshot(self_, store_, entity_, {position, stored_value::of(state)}, keep);
+task<void> projection_offset::discard() {
+  auto deleting = write({}, 0);
+  co_await deleting;
+  stored_.reset();
+  marker_ = 0;
+  last_event_ = 0;
+}
+
+task<void> projection_offset::write(const handled_events& handled, std::uint32_t keep) const {
+  const offset_state state{origin_.import_id, origin_.loss_epoch, handled.marker,
+                           handled.last_event};
+  return write_snapshot(self_, store_, entity_, {handled.position, stored_value::of(state)}, keep);
 }
 
 }  // namespace casty::sharding

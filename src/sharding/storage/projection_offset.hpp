@@ -28,7 +28,15 @@ struct offset_state {
 
   std::uint64_t import_id = 0;
   std::uint64_t loss_epoch = 0;
-  std::uint64_t marker = 0;  // see projection_marks.hpp
+  std::uint64_t marker = 0;      // see projection_marks.hpp
+  std::uint64_t last_event = 0;  // see `handled_events`; release 0.5 skips it
+};
+
+/// The events up to a position are handled, and their results are durable.
+struct handled_events {
+  std::uint64_t position = 0;
+  std::uint64_t marker = 0;      // the last one among them: see projection_marks.hpp
+  std::uint64_t last_event = 0;  // the `identity_of_event` at the position; 0: unknown
 };
 
 /// The tasks throw `casty::error` with the failure of the journal.
@@ -39,15 +47,17 @@ class projection_offset {
 
   /// Deletes an offset of another origin.
   [[nodiscard]] task<void> load(std::uint64_t import_id);
-  [[nodiscard]] task<void> save(std::uint64_t position, std::uint64_t marker);
+  [[nodiscard]] task<void> save(handled_events handled);
+  /// Deletes the offset, so that the projection begins again, also under the next owner.
+  [[nodiscard]] task<void> discard();
 
   [[nodiscard]] const position_origin& origin() const noexcept { return origin_; }
   [[nodiscard]] std::optional<std::uint64_t> stored() const noexcept { return stored_; }
   [[nodiscard]] std::uint64_t marker() const noexcept { return marker_; }
+  [[nodiscard]] std::uint64_t last_event() const noexcept { return last_event_; }
 
  private:
-  [[nodiscard]] task<void> write(std::uint64_t position, std::uint64_t marker,
-                                 std::uint32_t keep) const;
+  [[nodiscard]] task<void> write(const handled_events& handled, std::uint32_t keep) const;
 
   detail::cell* self_;
   journal store_;
@@ -55,6 +65,7 @@ class projection_offset {
   position_origin origin_;
   std::optional<std::uint64_t> stored_;
   std::uint64_t marker_ = 0;
+  std::uint64_t last_event_ = 0;
 };
 
 }  // namespace casty::sharding

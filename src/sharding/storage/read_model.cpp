@@ -4,6 +4,7 @@
 #include <cstddef>
 
 #include "core/reject_if.hpp"
+#include "sharding/storage/offset_check.hpp"
 
 namespace casty::sharding {
 
@@ -30,7 +31,10 @@ task<std::uint64_t> read_model::own_offset(const detail::untyped_projection& mad
 task<void> read_model::resume(detail::untyped_projection made) {
   if (made.offset) {
     auto reading = own_offset(made);
-    handled_.position = co_await reading;
+    const std::uint64_t position = co_await reading;
+    if (position != handled_.position) {
+      handled_ = {position, handled_.marker};
+    }
   }
   handlers_ = std::move(made);
 }
@@ -102,6 +106,11 @@ task<bool> read_model::take_page(const event_stream_page& page, permission_check
   const std::string marker_entity = layout_->marker_entity(part_);
   handled_events reached = handled_;
   std::size_t count = 0;
+  const auto advance = [&] {
+    reached.last_event =
+        count == 0 ? reached.last_event : identity_of_event(page.events[count - 1]);
+    handled_ = reached;
+  };
   permission next = permission::goes_on;
   try {
     for (; count < page.events.size() && next == permission::goes_on; ++count) {
@@ -134,12 +143,12 @@ task<bool> read_model::take_page(const event_stream_page& page, permission_check
     if (running.on_page) {
       has_page_failed ? size_.halve(count) : size_.shrink_to(count);
     } else {
-      handled_ = reached;
+      advance();
     }
     throw;
   }
   size_.grow();
-  handled_ = reached;
+  advance();
   handlers_ = std::move(running);
   co_return true;
 }

@@ -14,12 +14,6 @@
 
 namespace casty::sharding {
 
-/// The events up to a position are handled, and their results are durable.
-struct handled_events {
-  std::uint64_t position = 0;
-  std::uint64_t marker = 0;  // the last one among them: see projection_marks.hpp
-};
-
 /// The tasks throw the exceptions of the user's functions. Handlers may keep results for `on_page`,
 /// so an exception ends them, and so does a page that does not reach that call.
 class read_model {

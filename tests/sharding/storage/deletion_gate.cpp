@@ -234,4 +234,25 @@ TEST_CASE("sharding/storage/deletion_gate: a failing projection delays an erasur
   });
 }
 
+TEST_CASE("sharding/storage/deletion_gate: a retired projection gets an erasure, or its gap") {
+  for (const bool deletes_mark : {false, true}) {
+    on_each_storage([deletes_mark](deleting_bank& bank) {
+      bank.deposit(3);
+      bank.wait(2);
+      bank.table.is_down = true;
+      bank.deposit(1);
+      retire(bank, "rows");
+      CHECK(bank.account_a().erase().get());
+      bank.deposit(deletes_mark ? 40 : 0);
+      bank.wait(5);
+
+      bank.table.is_down = false;
+      bank.wait(15);
+
+      CHECK(bank.table.erasures == (deletes_mark ? 0 : 1));
+      CHECK((bank.table.missed_to > 4) == deletes_mark);
+    });
+  }
+}
+
 }  // namespace
