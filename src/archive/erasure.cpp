@@ -18,6 +18,7 @@
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/entity_places.hpp"
+#include "sharding/storage/erasure_review.hpp"
 #include "sharding/wake/task_parcel.hpp"
 
 namespace casty {
@@ -32,6 +33,8 @@ constexpr duration erasure_pause = duration::milliseconds(200);
 // A caller cannot know how long a history is. So the default timeout, and any longer one, begins
 // again whenever the deletion has advanced. A caller with a shorter one needs a prompt reply.
 constexpr duration renewed_timeout_min = duration::seconds(30);
+// A handler may erase its entity, and tell its children to do the same.
+constexpr duration descendant_review_delay = duration::seconds(5);
 
 storage_layout erasable_layout(const part_client& client, const std::string& type) {
   const auto storage = sharding::find_storage(client.services().shards, type);
@@ -60,6 +63,14 @@ class eraser {
     co_await rechecking;
     check_histories();
     co_return has_existed;
+  }
+
+  task<bool> review() {
+    auto pausing = client_.pause(descendant_review_delay);
+    co_await pausing;
+    auto checking = check_descendants("the entity is erased, but");
+    co_await checking;
+    co_return true;
   }
 
  private:
@@ -168,20 +179,11 @@ class eraser {
     }
   }
 
-  // Only an operator may delete a history that is set aside.
   void check_histories() const {
-    const auto view = client_.services().copies.view_of(order_->type);
-    if (view == nullptr) {
-      return;
-    }
-    for (const auto& [member, record] : view->records) {
-      for (const cluster::side_history& each : record->histories) {
-        if (cluster::has_shard_bit(each.shards, layout_.part_of(order_->id))) {
-          throw error(errc::conflict,
-                      "the entity is erased, except in the history " + std::to_string(each.number) +
-                          " of its shard, which is set aside; see: casty cluster discard --help");
-        }
-      }
+    const journal_status status =
+        sharding::check_side_histories(client_.services(), layout_, order_->id);
+    if (status.failed()) {
+      throw error(status.failure, status.detail);
     }
   }
 
@@ -193,12 +195,14 @@ class eraser {
   std::string progress_;
 };
 
-task<behavior<erasure_order>> erase_and_stop(detail::cell* self, erasure_order order) {
+template <task<bool> (eraser::*Job)()>
+task<behavior<erasure_order>> run_eraser(detail::cell* self, erasure_order order) {
   journal_status status;
   bool has_existed = false;
   try {
     eraser steps(self, order);
-    has_existed = co_await steps.run();
+    auto running = (steps.*Job)();
+    has_existed = co_await running;
   } catch (const error& failed) {
     status = {failed.code(), std::string(detail::detail_of(failed))};
   }
@@ -246,7 +250,16 @@ future<bool> erase_on(detail::system_services* node, std::string type, const std
 }  // namespace archive
 
 void cluster::start_erasure(detail::system_services* node, erasure_order order) {
-  archive::spawn_for_order(node, archive::erase_and_stop).tell(std::move(order));
+  archive::spawn_for_order(node, archive::run_eraser<&archive::eraser::run>).tell(std::move(order));
+}
+
+void cluster::review_descendants(detail::system_services* node, erasure_order order) {
+  try {
+    archive::spawn_for_order(node, archive::run_eraser<&archive::eraser::review>)
+        .tell(std::move(order));
+  } catch (const error&) {
+    return;  // the node terminates
+  }
 }
 
 void cluster::end_subscriptions(detail::system_services* node, subscribers_order order) {

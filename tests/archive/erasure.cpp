@@ -17,6 +17,7 @@
 #include "support/admin_request.hpp"
 #include "support/archived_bank.hpp"
 #include "support/erased_customer.hpp"
+#include "support/work_findings.hpp"
 
 namespace {
 
@@ -335,6 +336,9 @@ TEST_CASE("archive/erasure: a history that is set aside fails the erasure until 
     shop.nodes->settle();
     c.run_for(10s);
 
+    shop["alice"].tell(Forget{});
+    c.run_for(1s);
+    CHECK(support::work_findings(c, "incomplete_erasure").c_str() == doctest::Contains("alice"));
     const std::string failure = failure_of(shop["alice"].erase());
     REQUIRE(failure.c_str() == doctest::Contains("casty cluster discard"));
     const auto history = std::stoull(failure.substr(failure.find("history ") + 8));
@@ -369,6 +373,58 @@ TEST_CASE("archive/erasure: each failure has its reason, also after the end of t
     CHECK_THROWS_WITH((void)alice.erase(), doctest::Contains("has terminated"));
     shop.nodes->settle();
     CHECK_THROWS_WITH((void)alice.erase(), doctest::Contains("has terminated"));
+  });
+}
+
+TEST_CASE("archive/erasure: ctx.erase() reports a descendant that keeps its data") {
+  with_shop(all_storages, [](Shop& shop, simulation::cluster& c) {
+    shop.caller = shop.owner();
+    for (const bool erases_child : {true, false}) {
+      shop.note("parent", "secret");
+      (void)shop.node().ask<Note>(shop.child.value(), "secret").get();
+      if (erases_child) {
+        shop.child.value().tell(Forget{});
+        (void)shop.node().ask<GetNotes>(shop.child.value()).get();
+      }
+
+      shop["parent"].tell(Forget{});
+      c.run_for(8s);
+
+      CHECK(shop.notes_of("parent").empty());
+      CHECK(support::work_findings(c, "incomplete_erasure").empty() == erases_child);
+    }
+  });
+}
+
+TEST_CASE("archive/erasure: the check after ctx.erase() does not delay the end of its node") {
+  with_shop({storage::shared}, [](Shop& shop, simulation::cluster& c) {
+    shop.note("alice", "secret");
+    shop["alice"].tell(Forget{});
+    c.run_for(100ms);
+    const casty::duration began = c.now();
+
+    c[shop.owner()].stop();
+
+    CHECK(c.now() - began < 4s);
+  });
+}
+
+TEST_CASE("archive/erasure: a poison delivery that keeps erased data is a finding until it ends") {
+  with_shop({storage::replicated}, [](Shop& shop, simulation::cluster& c) {
+    shop.note("receiver", "closed");
+    shop.fill("alice");
+    shop["alice"].tell(Forget{});
+    c.run_for(30s);
+    CHECK(support::work_findings(c, "unfinished_erasure") == "");
+    c.run_for(60s);
+    CHECK(support::work_findings(c, "unfinished_erasure").c_str() ==
+          doctest::Contains("shop/alice"));
+
+    (void)support::work_order(c, "customers", "alice", "drop", "delivery:1");
+    c.run_for(5s);
+
+    CHECK(support::work_findings(c, "unfinished_erasure") == "");
+    CHECK_FALSE(shop.stores_secret("alice"));
   });
 }
 

@@ -37,6 +37,9 @@ struct import_options {
   std::map<std::string, std::string> renamed = {};
   /// Called on the thread of the import.
   std::function<void(const archive_progress&)> on_progress = {};
+  /// For the test of a backup: entities handle commands, but reminders, deliveries, calls and
+  /// projections wait until `resume_after_export`, also after a restart.
+  bool is_paused = false;
 };
 
 /// The counts include the entities in which casty keeps distributed data and remembered ids.

@@ -26,6 +26,10 @@ struct erasure_order {
 /// @thread  Any.
 void start_erasure(casty::detail::system_services* node, erasure_order order);
 
+/// Erases nothing, and fails with conflict if a descendant of the entity still has data after some
+/// seconds. Like `start_erasure`, but it does not throw.
+void review_descendants(casty::detail::system_services* node, erasure_order order);
+
 struct subscribers_order {
   std::string type;
   std::vector<std::string> ids;

@@ -79,7 +79,9 @@ void node_sessions::state_changed(const cluster_state& state, member_id self) {
     next.joined_at = time;
     next.newest_member = state.get().index;
   }
+  next.composition = {state.members().size(), 0};
   for (const auto& [id, each] : state.members()) {
+    next.composition.second = std::max(next.composition.second, id);
     next.members[id] = each.node.address;
     next.newest_member = std::max(next.newest_member, id);
   }

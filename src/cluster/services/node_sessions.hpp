@@ -30,6 +30,8 @@ struct session_view {
   member_id newest_member = 0;                    // it may have been removed
   std::map<member_id, duration> removed_at = {};  // at least those of the last member lease
   std::uint64_t admitted_clients = 0;             // see `client_table`
+  /// Changes whenever a member joins or is removed: their number, and the newest id. No clients.
+  std::pair<std::size_t, member_id> composition = {};
 
   /// The time from which a session cannot use its grants any more. Empty while it is a member.
   [[nodiscard]] std::optional<duration> end_of(std::uint64_t cluster, member_id member) const;

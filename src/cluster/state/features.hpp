@@ -26,6 +26,7 @@ inline constexpr feature part_requests{7, false};   // exports, imports and list
 inline constexpr feature member_answers{7, false};
 inline constexpr feature relayed_commands{7, false};
 inline constexpr feature callers_keys{8, true};
+inline constexpr feature paused_imports{9, false};
 
 }  // namespace features
 

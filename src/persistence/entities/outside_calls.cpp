@@ -139,7 +139,9 @@ std::string begin_call(entity_base& entity, stored_message&& call,
   const std::string reminder_key = std::string(call_prefix) + key;
   const outside_call begun(entity, reminder_key, {std::move(call), now, deadline});
   const wall_ms next_time = begun.next_time(now);
-  add_after_commit(draft, begun.offer(now, next_time, true));
+  if (!draft.waker().is_paused()) {  // otherwise its reminder makes the first offer
+    add_after_commit(draft, begun.offer(now, next_time, true));
+  }
   draft.set({reminder_key, store_message(begun.stored()), next_time});
   return key;
 }

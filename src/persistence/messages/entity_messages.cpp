@@ -7,6 +7,7 @@
 #include "core/check.hpp"
 #include "core/error_detail.hpp"
 #include "persistence/detail/key_records.hpp"
+#include "persistence/messages/work_warnings.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/messaging/limited_log.hpp"
 
@@ -55,11 +56,17 @@ void entity_messages::recovered() {
 
 void entity_messages::accept(command_draft& draft) {
   if (draft.erases() && draft.erasure_id() == 0) {
-    add_action(shared_function<void()>([this] { log_erasure("its handler"); }));
+    add_action(shared_function<void()>([this] {
+      log_erasure("its handler");
+      if (const wake_host* const shard = waker_->shard()) {
+        shard->review_erasure(self_of(log_->actor()));
+      }
+    }));
   }
   if (draft.needs_commit()) {
     state_.erases = draft.erases();
     stage(draft.take_record());
+    warn_of_empty_ids(*log_, state_.unwritten.back());
   }
   std::ranges::move(draft.actions(), std::back_inserter(state_.actions));
 }
@@ -104,18 +111,25 @@ void entity_messages::stage(stored_reminder changed) {
   stage(std::move(record));
 }
 
-// Otherwise intervals and retries would last as long as the jump.
+void entity_messages::stage_end_of_erasure() {
+  stage(messages_record{.ends_erasure = true});
+  forget_unfinished_erasure(*log_, *waker_);
+}
+
+// Otherwise intervals and retries would last as long as the jump, and a repaired handler would
+// wait for the backoff of the former program.
 bool entity_messages::stage_corrections(std::size_t bytes_max) {
   messages_record record;
   std::size_t bytes = 0;
   const wall_ms time = waker_->now();
+  const wall_ms retry_limit = latest_retry(waker_->earliest_failure(), time);
   for (const auto& [key, each] : state_.records.reminders()) {
     const bool is_ahead = each.interval != 0 && each.due - time > 2 * each.interval;
-    if ((is_ahead || each.retry_at - time > retry_pause_max) && bytes < bytes_max) {
+    if ((is_ahead || each.retry_at > retry_limit) && bytes < bytes_max) {
       bytes += bytes_of(each);
       stored_reminder& moved = record.reminders.emplace_back(each);
       moved.due = is_ahead ? time + each.interval + ((each.due - time) % each.interval) : each.due;
-      moved.retry_at = 0;
+      moved.retry_at = is_ahead || each.due > time ? 0 : each.due;  // it still counts as failing
     }
   }
   if (record.reminders.empty()) {
@@ -140,6 +154,7 @@ entity_work entity_messages::report(std::uint64_t list) {
   CASTY_CHECK(state_.unwritten.empty() && state_.receipts.empty(), "a report is about stored work");
   waker_->continue_work();
   const message_records& records = state_.records;
+  report_unfinished_erasure(*log_, records, *waker_);
   state_.list = 0;
   state_.announced = records.earliest_reminder();
   const auto poison = std::ranges::count_if(records.reminders(), [&records](const auto& each) {

@@ -69,9 +69,9 @@ class entity_messages {
   void stage(stored_reminder changed);
   /// Adds an empty record. `seal` puts the receipts into it, if there are any.
   void stage_receipts() { stage(messages_record()); }
-  void stage_end_of_erasure() { stage(messages_record{.ends_erasure = true}); }
-  /// Corrects reminders after the clock has jumped back, up to about `bytes_max`. False if there
-  /// are none.
+  void stage_end_of_erasure();
+  /// Corrects reminders after the clock has jumped back, or after the backoff has begun again, up
+  /// to about `bytes_max`. False if there are none.
   [[nodiscard]] bool stage_corrections(std::size_t bytes_max);
 
   /// Ends a delivery. Its receipt joins the next record of messages; true if that must come now.

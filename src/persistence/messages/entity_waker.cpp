@@ -28,8 +28,10 @@ class list_waker final : public entity_waker {
     return std::min(entity_waker::next_work(), records().next_attempt());
   }
   // A message may be old because its cluster was down. Its first attempts fail easily, while nodes
-  // start and shards move, so only the failures under this owner count.
-  [[nodiscard]] wall_ms earliest_failure() const noexcept override { return list_->owned_since(); }
+  // start and shards move, so only the failures since the last such change count.
+  [[nodiscard]] wall_ms earliest_failure() const noexcept override {
+    return list_->backoff_since();
+  }
 
   void check_wake_ups() const override { list_->check_journal(log().named_journal()); }
   void check_outbox() const override {
@@ -49,7 +51,7 @@ class list_waker final : public entity_waker {
   }
   void committed() override { continue_work(); }
   void continue_work() override {
-    if (records().deliveries().empty()) {
+    if (records().deliveries().empty() || is_paused()) {
       return;
     }
     for (const stored_delivery* const each : records().take_attempts(now(), earliest_failure())) {
@@ -73,7 +75,7 @@ class list_waker final : public entity_waker {
 class timer_waker final : public entity_waker {
  public:
   timer_waker(const entity_log& log, message_records& records, std::size_t commands) noexcept
-      : entity_waker(log, records), commands_(commands) {}
+      : entity_waker(log, records), commands_(commands), started_at_(now()) {}
   // A later behavior of the actor has no handler for the timer.
   ~timer_waker() override {
     (void)cancel_timer(log().actor(), own_timer_key);
@@ -87,7 +89,15 @@ class timer_waker final : public entity_waker {
     throw error(errc::bad_argument, "only a sharded entity or a singleton has an outbox");
   }
 
-  void recovered() override { wake_by(next_work()); }
+  [[nodiscard]] wall_ms earliest_failure() const noexcept override { return started_at_; }
+
+  // This may be a new program, which can handle the reminders that have failed.
+  void recovered() override {
+    const auto is_outdated = [limit = latest_retry(started_at_, now())](const auto& each) {
+      return each.second.retry_at > limit;
+    };
+    wake_by(std::ranges::any_of(records().reminders(), is_outdated) ? now() : next_work());
+  }
   void work_begins() override { wake_by(now() + retry_pause_min); }
   void committed() override { wake_by(next_work()); }
   void continue_work() override {
@@ -103,7 +113,8 @@ class timer_waker final : public entity_waker {
       (void)cancel_timer(actor, own_timer_key);
       return;
     }
-    const duration delay = std::max(duration::milliseconds(due) - wall_time_of(actor), duration());
+    const duration delay_min = duration::milliseconds(is_paused() ? retry_pause_min : 0);
+    const duration delay = std::max(duration::milliseconds(due) - wall_time_of(actor), delay_min);
     const duration deadline = system_of(actor)->now() + delay;
     if (has_timer(actor, own_timer_key) && expires_at_ <= deadline) {
       return;
@@ -114,6 +125,7 @@ class timer_waker final : public entity_waker {
   }
 
   std::size_t commands_;
+  wall_ms started_at_;
   duration expires_at_;
 };
 

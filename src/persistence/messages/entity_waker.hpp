@@ -47,7 +47,11 @@ class entity_waker {
   [[nodiscard]] virtual const wake_host* shard() const noexcept { return nullptr; }
   [[nodiscard]] const message_limits& limits() const noexcept;
   /// Failures before this time do not lengthen the pause before the next attempt.
-  [[nodiscard]] virtual wall_ms earliest_failure() const noexcept { return 0; }
+  [[nodiscard]] virtual wall_ms earliest_failure() const noexcept = 0;
+  /// See `wake_host::is_paused`. It also holds for a descendant with events in the shard's storage.
+  [[nodiscard]] bool is_paused() const noexcept {
+    return log_->wakes() != nullptr && log_->wakes()->is_paused();
+  }
 
   // These two throw `casty::error` with bad_argument if the entity cannot use the feature.
   virtual void check_wake_ups() const {}

@@ -197,12 +197,12 @@ bool message_records::confirm(const delivery_number& number, wall_ms now) {
   return true;
 }
 
-// An attempt that is further ahead than any pause shows that the clock has jumped back.
 std::vector<const stored_delivery*> message_records::take_attempts(wall_ms now,
                                                                    wall_ms failing_since) {
-  const bool has_jumped = !attempts_.empty() && attempts_.rbegin()->first > now + retry_pause_max;
+  const bool takes_all =
+      !attempts_.empty() && attempts_.rbegin()->first > latest_retry(failing_since, now);
   const std::vector due(attempts_.begin(),
-                        has_jumped ? attempts_.end() : attempts_.lower_bound({now + 1, 0}));
+                        takes_all ? attempts_.end() : attempts_.lower_bound({now + 1, 0}));
   std::vector<const stored_delivery*> taken;
   for (const auto& each : due) {
     if (const stored_delivery& first = deliveries_.at(each.second); first.number.list != 0) {

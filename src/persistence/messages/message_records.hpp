@@ -15,6 +15,12 @@
 
 namespace casty::detail {
 
+/// No backoff that has begun at `since` or later reaches beyond this time. So a later retry belongs
+/// to an earlier backoff, or the clock has jumped back. The margin covers small steps of the clock.
+[[nodiscard]] constexpr wall_ms latest_retry(wall_ms since, wall_ms now) noexcept {
+  return std::min(time_of_retry(since, now) + retry_pause_min, now + retry_pause_max);
+}
+
 /// The result of the events `casty.messages` and `casty.erased` of one entity.
 class message_records {
  public:

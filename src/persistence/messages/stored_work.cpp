@@ -281,7 +281,7 @@ const stored_reminder* work_turn::first_reminder(wall_ms due) const {
   const auto first = std::ranges::min_element(records().reminders(), {}, fires_at);
   const bool is_due = first != records().reminders().end() &&
                       fires_at(*first) <= std::min(due, waker().now());  // the clock may jump
-  return is_due ? &first->second : nullptr;
+  return is_due && !waker().is_paused() ? &first->second : nullptr;
 }
 
 // A reminder that is as slow as its interval is always due, so later ones need another wake-up.

@@ -13,6 +13,8 @@
 
 namespace casty::detail {
 
+struct entity_meter;
+
 /// The work of an entity, as its wake list keeps it. Journals contain it, so new fields come last.
 struct entity_work {
   static constexpr fixed_name stored_name{"casty.work"};
@@ -84,6 +86,11 @@ class wake_host {
   [[nodiscard]] virtual bool may_lose_commits() const noexcept = 0;
   /// The time at which this node has become the owner of the shard.
   [[nodiscard]] virtual wall_ms owned_since() const noexcept = 0;
+  /// The same, or the last change of the members since then. Either may have brought a new program.
+  [[nodiscard]] virtual wall_ms backoff_since() const noexcept = 0;
+  /// After `import_options::is_paused`, no reminder fires, and no delivery or call leaves.
+  [[nodiscard]] virtual bool is_paused() const noexcept = 0;
+  [[nodiscard]] virtual entity_meter& meter() const noexcept = 0;
   /// Whether the shard has lately lost an owner that had not released it.
   [[nodiscard]] virtual bool follows_failure() const noexcept = 0;
   [[nodiscard]] virtual bool is_closing() const noexcept = 0;
@@ -117,6 +124,8 @@ class wake_host {
   /// @param erased_at  The sequence number of its event `casty.erased`; 0: it has no events.
   virtual void prepare_erasure(const actor_handle& entity, std::uint64_t erased_at,
                                reply_to<journal_status> done) const = 0;
+  /// A handler has committed an erasure. The shard reports the data that this does not reach.
+  virtual void review_erasure(const actor_handle& entity) const = 0;
   /// The entity has no state any more, and may stop.
   virtual void erased(const actor_handle& entity) const = 0;
 

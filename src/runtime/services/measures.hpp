@@ -140,6 +140,11 @@ struct entity_meter {
   // The idempotency keys of the running entities, and their memory.
   std::atomic<std::int64_t> keys = 0;
   std::atomic<std::int64_t> key_bytes = 0;
+
+  std::atomic<bool> is_paused = false;  // by an import, in any shard of this node
+  locked<std::optional<entity_trouble>> unfinished_erasure;
+  locked<std::optional<entity_trouble>> incomplete_erasure;
+  log_limit erasure_log;
 };
 
 /// The calls of one kind that the entities of a type have offered on this node.
@@ -227,6 +232,8 @@ struct system_measures {
 
   locked<std::shared_ptr<const span_hook>> spans_to;
   std::atomic<double> traced_share = 0;
+
+  locked<std::set<std::string>> empty_receivers;  // the types whose empty id was logged
 };
 
 /// The objects of a list that still exist.

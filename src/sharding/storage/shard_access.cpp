@@ -71,7 +71,8 @@ bool shard_access::allows_projections() const {
   }
   part_status reopened = status();
   reopened.is_closed = false;
-  return closure_by(reopened).empty() && token_->epoch >= reopened.epoch_floor;
+  return !reopened.is_paused && closure_by(reopened).empty() &&
+         token_->epoch >= reopened.epoch_floor;
 }
 
 std::string shard_access::closure_by(const part_status& status) const {
@@ -119,6 +120,7 @@ void shard_access::apply(const part_status& status) const {
   if (std::exchange(status_, status) != status) {
     type_->projections().wake(part());
   }
+  set_limits(storage_limit::paused, status.is_paused);  // before the shard opens
   set_limits(storage_limit::frozen, is_frozen);
   set_limits(storage_limit::closed, is_closed);
   set_limits(storage_limit::unread, false);

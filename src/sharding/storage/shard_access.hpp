@@ -32,6 +32,7 @@ struct storage_limit {
   static constexpr unsigned held = 8;    // new writes wait
   // A projection awaits `write_ended`. As one of these bits, it costs other writes nothing.
   static constexpr unsigned watched = 16;
+  static constexpr unsigned paused = 32;  // stored work and projections wait, but commands run
 };
 
 /// It belongs to a token, which the actors of the shard share as a constant.
@@ -64,6 +65,7 @@ class shard_access final : public detail::storage_host {
   /// Begins or ends `storage_limit::held`.
   void hold(bool is_held) const;
   /// Whether the positions are final: the shard is open, or only a final export has closed it.
+  /// False while it is paused.
   [[nodiscard]] bool allows_projections() const;
   /// Lets the next write wake the projections of the part.
   void watch_writes() const noexcept { set_limits(storage_limit::watched, true); }
@@ -119,7 +121,7 @@ class shard_access final : public detail::storage_host {
       const journal& named) const noexcept override;
   [[nodiscard]] task<const detail::log_place*> log_of_descendant(
       const detail::entity_log& log) const override;
-  [[nodiscard]] const detail::wake_host& wakes() const noexcept override { return wakes_; }
+  [[nodiscard]] const shard_wakes& wakes() const noexcept override { return wakes_; }
   [[nodiscard]] const detail::storage_places& places() const noexcept override { return places_; }
 
  private:

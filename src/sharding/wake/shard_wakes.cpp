@@ -7,6 +7,7 @@
 #include "runtime/messaging/limited_log.hpp"
 #include "sharding/shard_runner.hpp"
 #include "sharding/storage/deletion_gate.hpp"
+#include "sharding/storage/erasure_review.hpp"
 #include "sharding/storage/journal_calls.hpp"
 #include "sharding/storage/shard_access.hpp"
 #include "sharding/wake/wake_list.hpp"
@@ -55,6 +56,12 @@ shard_wakes::shard_wakes(const type_storage& type, const detail::shard_token& to
 bool shard_wakes::is_gone() const noexcept {
   return token_->is_released || token_->is_retired || access_of(*token_).has(storage_limit::closed);
 }
+
+bool shard_wakes::is_paused() const noexcept {
+  return access_of(*token_).has(storage_limit::paused);
+}
+
+detail::entity_meter& shard_wakes::meter() const noexcept { return type_->limits().meter(); }
 
 bool shard_wakes::has_peers() const {
   return type_->services().sessions.view()->members.size() > 1;
@@ -126,6 +133,15 @@ void shard_wakes::prepare_erasure(const actor_handle& entity, std::uint64_t eras
          if (const auto gate =
                  id == nullptr ? std::nullopt : type.deletion_gate(type.layout().part_of(*id))) {
            gate->tell(erasure_request{*id, erased_at, done});
+         }
+       }));
+}
+
+void shard_wakes::review_erasure(const actor_handle& entity) const {
+  const detail::trace_switch untraced;
+  tell(shard_actor_, runner_event([entity](shard_runner& runner) {
+         if (const std::string* const id = runner.logic().id_of(entity)) {
+           report_remaining_data(runner.type().storage, *id);
          }
        }));
 }

@@ -2,6 +2,7 @@
 /// The way from the entities of a shard to its wake list, which the shard actor opens on demand.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <string>
 
@@ -19,9 +20,14 @@ class shard_wakes final : public detail::wake_host {
   shard_wakes(const type_storage& type, const detail::shard_token& token,
               const detail::actor_handle& shard_actor) noexcept;
 
+  void restart_backoff(detail::wall_ms now) const noexcept { backoff_since_ = now; }
+
   void check_journal(const journal& own) const override;
   [[nodiscard]] bool may_lose_commits() const noexcept override;
   [[nodiscard]] detail::wall_ms owned_since() const noexcept override { return owned_since_; }
+  [[nodiscard]] detail::wall_ms backoff_since() const noexcept override { return backoff_since_; }
+  [[nodiscard]] bool is_paused() const noexcept override;
+  [[nodiscard]] detail::entity_meter& meter() const noexcept override;
   [[nodiscard]] bool follows_failure() const noexcept override { return token_->follows_failure; }
   [[nodiscard]] bool is_closing() const noexcept override { return token_->is_closing; }
   [[nodiscard]] bool is_gone() const noexcept override;
@@ -42,6 +48,7 @@ class shard_wakes final : public detail::wake_host {
   void count_hold() const noexcept override;
   void prepare_erasure(const detail::actor_handle& entity, std::uint64_t erased_at,
                        reply_to<journal_status> done) const override;
+  void review_erasure(const detail::actor_handle& entity) const override;
   void erased(const detail::actor_handle& entity) const override;
 
  private:
@@ -49,6 +56,7 @@ class shard_wakes final : public detail::wake_host {
   const detail::shard_token* token_;
   detail::actor_handle shard_actor_;
   detail::wall_ms owned_since_;
+  mutable std::atomic<detail::wall_ms> backoff_since_ = owned_since_;
 };
 
 }  // namespace casty::sharding

@@ -120,6 +120,19 @@ void wake_entries::hasten(const std::string& entity, wall_ms due) {
   lower(entity, {due});
 }
 
+// The times need not be stored, because the next owner does the same.
+void wake_entries::hasten_retries(wall_ms now) {
+  if (sums_.open_deliveries == 0 && sums_.poison_messages == 0) {
+    return;
+  }
+  for (const auto& [entity, each] : entries_) {
+    const bool has_retries = each.work.deliveries != 0 || each.work.poison_reminders != 0;
+    if (has_retries && each.wakes_at > now + detail::retry_pause_min) {
+      lower(entity, {now});
+    }
+  }
+}
+
 void wake_entries::see_time(wall_ms now) {
   if (now >= latest_time_ - clock_jump_min) {
     latest_time_ = std::max(latest_time_, now);

@@ -194,6 +194,7 @@ class wake_list {
   void recovered() {
     entries_.open(admitted_epoch(),
                   (system_->platform.random->next() + (2 * admitted_epoch())) | 1U);
+    entries_.hasten_retries(now());
     if (idle_checkpoint_at_ != duration::max()) {
       idle_checkpoint_at_ =
           system_->now() + wake_tick +
@@ -225,7 +226,8 @@ class wake_list {
   }
   [[nodiscard]] bool may_wake() const {
     return log_.is_current() && is_only_owner() && !token_->is_closing &&
-           !access().has(storage_limit::closed) && access().wakes().require_level();
+           !access().has(storage_limit::closed | storage_limit::paused) &&
+           access().wakes().require_level();
   }
 
   [[nodiscard]] bool is_wake_up_due() const {
@@ -369,18 +371,28 @@ class wake_list {
     entries_.see_time(now());
   }
 
+  // The receiver of a delivery may run a new program now, although this shard has stayed here.
+  void watch_members() {
+    const auto current = type_->storage->services().sessions.view()->composition;
+    if (std::exchange(composition_, current).value_or(current) != current) {
+      access().wakes().restart_backoff(now());
+      entries_.hasten_retries(now());
+    }
+  }
+
   void schedule() {
     const duration steady = system_->now();
     const bool are_figures_due = steady >= publishes_at_;
     if (are_figures_due) {
       publishes_at_ = steady + wake_tick;
+      watch_members();
       wake_figures figures = entries_.figures(now());
       figures.poison_messages += static_cast<std::int64_t>(courier_.poison());
       publish(figures,
               courier_.poison() != 0 ? courier_.poison_sender() : entries_.poison_entity());
     }
-    duration delay =
-        are_figures_due && !entries_.is_waking() ? duration::max() : publishes_at_ - steady;
+    const bool needs_ticks = entries_.is_waking() || courier_.poison() != 0;
+    duration delay = are_figures_due && !needs_ticks ? duration::max() : publishes_at_ - steady;
     if (!log_.is_current()) {
       delay = wake_tick;
     } else if (!waiting_.empty()) {
@@ -508,6 +520,7 @@ class wake_list {
   std::deque<work_announced> waiting_;
   std::set<std::string> found_;
   std::uint64_t recoveries_ = 0;
+  std::optional<decltype(cluster::session_view::composition)> composition_;
   duration clock_offset_;
   duration writes_at_;  // the reports, unless an announcement comes first
   duration idle_checkpoint_at_;
