@@ -51,6 +51,7 @@ struct form {
   const detail::enum_codec* functions = nullptr;  // of an enum: only they can interpret its bytes
   bool is_signed = false;
   bool has_unique_keys = false;
+  bool is_ask = false;  // of a reply: JSON is read as an ask, which the decoder's resolver receives
   // The unit of a duration or a time, in seconds. 0: it is a plain number.
   std::int64_t numerator = 0;
   std::int64_t denominator = 1;

@@ -388,7 +388,8 @@ class json_reader {
       if (const auto& place = places[at]) {
         ordered.append(bytes_, place->first, place->second);
       } else if (kind == form_kind::optional || kind == form_kind::reply) {
-        ordered += static_cast<char>(kind == form_kind::optional);  // is empty; has no receiver
+        // For an optional, 1 means "is empty". For a reply, 0 means "has no receiver".
+        ordered += static_cast<char>(kind == form_kind::optional || type.parts[at]->is_ask);
       } else {
         throw json_mistake{"the field is missing", step_of_pointer(type.words[at])};
       }
