@@ -1,4 +1,6 @@
 // The actor that reads one page of the ids of a type: part by part, in the order of their bytes.
+#include "archive/listing.hpp"
+
 #include <charconv>
 #include <cstddef>
 #include <memory>
@@ -30,11 +32,6 @@ struct list_ids {
   cluster::listing_callback done;
 };
 
-// The last id determines its part. With another number of parts, the ids have another order.
-std::string cursor_after(const storage_layout& layout, std::string_view id) {
-  return std::to_string(layout.parts) + '-' + wire::hex_of(std::as_bytes(std::span(id)));
-}
-
 std::string id_in_cursor(const storage_layout& layout, const std::string& cursor) {
   std::string id;
   for (std::size_t at = cursor.find('-') + 1; at + 2 <= cursor.size(); at += 2) {
@@ -46,26 +43,6 @@ std::string id_in_cursor(const storage_layout& layout, const std::string& cursor
       cursor_after(layout, id) != cursor,
       "the cursor does not fit the storage of '" + layout.type + "'; begin again without a cursor");
   return id;
-}
-
-task<storage_layout> listable_layout(part_client* client, std::string type) {
-  const sharding::type_description described = co_await client->describe(type);
-  const storage_layout& layout = described.layout;
-  reject_if(layout.is_data || layout.is_singleton,
-            "'" + type + "' is a singleton or distributed data, so it has no ids");
-  reject_if(!layout.stores_events(),
-            "a list of the ids of '" + type + "' needs sharding_options::journal, or replicas");
-  if (described.is_waiting) {
-    throw error(errc::unavailable, "'" + type + "' waits for an import, or for its end");
-  }
-  co_return layout;
-}
-
-// An id may end like the name of a list of remembered entities.
-bool is_of_casty(const part_client& client, const storage_layout& layout, std::string_view name) {
-  const std::optional<sharding::own_name> own = sharding::parse_own_name(name);
-  return own && (name.starts_with("casty.") || (own->system == layout.system &&
-                                                client.places().contains(std::string(own->type))));
 }
 
 // Adds ids above `last_id` until the page is full. Pinned parts may share a database.
@@ -97,6 +74,49 @@ task<void> add_ids(part_client* client, part_ref source, std::string prefix, std
   }
 }
 
+task<behavior<list_ids>> list_and_stop(detail::cell* self, list_ids request) {
+  journal_status status;
+  std::vector<std::string> ids;
+  std::string next;
+  try {
+    part_client client(self, listing_timeout);
+    const storage_layout layout = co_await listable_layout(&client, request.type);
+    ids = co_await ids_after(&client, &layout, request.cursor);
+    next = ids.size() == page_ids_max ? cursor_after(layout, ids.back()) : "";
+  } catch (const error& failed) {
+    status = {failed.code(), std::string(detail::detail_of(failed))};
+  }
+  request.done(status, std::move(ids), std::move(next));
+  co_return behaviors::stopped;
+}
+
+}  // namespace
+
+// The last id determines its part. With another number of parts, the ids have another order.
+std::string cursor_after(const storage_layout& layout, std::string_view id) {
+  return std::to_string(layout.parts) + '-' + wire::hex_of(std::as_bytes(std::span(id)));
+}
+
+task<storage_layout> listable_layout(part_client* client, std::string type) {
+  const sharding::type_description described = co_await client->describe(type);
+  const storage_layout& layout = described.layout;
+  reject_if(layout.is_data || layout.is_singleton,
+            "'" + type + "' is a singleton or distributed data, so it has no ids");
+  reject_if(!layout.stores_events(),
+            "a list of the ids of '" + type + "' needs sharding_options::journal, or replicas");
+  if (described.is_waiting) {
+    throw error(errc::unavailable, "'" + type + "' waits for an import, or for its end");
+  }
+  co_return layout;
+}
+
+// An id may end like the name of a list of remembered entities.
+bool is_of_casty(const part_client& client, const storage_layout& layout, std::string_view name) {
+  const std::optional<sharding::own_name> own = sharding::parse_own_name(name);
+  return own && (name.starts_with("casty.") || (own->system == layout.system &&
+                                                client.places().contains(std::string(own->type))));
+}
+
 task<std::vector<std::string>> ids_after(part_client* client, const storage_layout* layout,
                                          std::string cursor) {
   reject_if(!layout->name_prefix,
@@ -121,23 +141,6 @@ task<std::vector<std::string>> ids_after(part_client* client, const storage_layo
   co_return ids;
 }
 
-task<behavior<list_ids>> list_and_stop(detail::cell* self, list_ids request) {
-  journal_status status;
-  std::vector<std::string> ids;
-  std::string next;
-  try {
-    part_client client(self, listing_timeout);
-    const storage_layout layout = co_await listable_layout(&client, request.type);
-    ids = co_await ids_after(&client, &layout, request.cursor);
-    next = ids.size() == page_ids_max ? cursor_after(layout, ids.back()) : "";
-  } catch (const error& failed) {
-    status = {failed.code(), std::string(detail::detail_of(failed))};
-  }
-  request.done(status, std::move(ids), std::move(next));
-  co_return behaviors::stopped;
-}
-
-}  // namespace
 }  // namespace archive
 
 void cluster::start_listing(clustered_actor_system& node, std::string type, std::string cursor,

@@ -29,7 +29,7 @@ void remove_unused_socket(const std::string& path);
 /// @thread  Constructed and destroyed by any thread except those of `threads`, which outlive it.
 class local_server {
  public:
-  static constexpr std::size_t request_bytes_max = 4096;
+  static constexpr std::size_t request_bytes_max = 65'536;
   static constexpr std::size_t clients_max = 8;
 
   struct options {

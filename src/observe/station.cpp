@@ -125,6 +125,11 @@ void station::forget(const void* observer) {
 
 journal station::journal_named(const std::string& name) const {
   const std::map<std::string, added_journal> journals = journals_.get();
+  if (journals.empty() && views_.member() != nullptr) {
+    throw query_failure{404, views_.name() +
+                                 " has added no journal to its observer. For the entities of a "
+                                 "cluster, use casty dump TYPE --events, or casty entities TYPE"};
+  }
   if (journals.empty()) {
     throw query_failure{404,
                         views_.name() +

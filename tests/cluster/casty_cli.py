@@ -421,7 +421,7 @@ class Sockets(CliTest):
             reply = json.loads(client.makefile("rb").read())
             self.assertIn("error", reply, garbage)
         client = self.connect()
-        client.sendall(b"x" * 10_000)
+        client.sendall(b"x" * 70_000)
         self.assertEqual(self.read_end(client), b"")
         silent = self.connect()
         self.assert_done(self.casty("members"), 0, self.node)

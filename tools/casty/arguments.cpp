@@ -50,8 +50,11 @@ class parser {
       throw usage_error(wrong.what() + hint());
     }
     if (result_.asked == command::entity && result_.is_confirmed && !result_.erases &&
-        result_.dropped.empty() && result_.retried.empty()) {
-      throw usage_error("--yes requires --erase, --drop or --retry" + hint());
+        result_.dropped.empty() && result_.retried.empty() && result_.message.empty()) {
+      throw usage_error("--yes requires --erase, --drop, --retry or --send" + hint());
+    }
+    if (result_.asked == command::dump && result_.dumps_events == result_.dumps_states) {
+      throw usage_error("choose either --events or --states" + hint());
     }
     if (!has_command_) {
       throw usage_error("a command is missing" + hint());
@@ -121,10 +124,19 @@ class parser {
     CLI::Option* const retry = add_text(entity, "--retry", result_.retried)->excludes(erase, work);
     CLI::Option* const drop =
         add_text(entity, "--drop", result_.dropped)->excludes(erase, work, retry);
-    entity.add_flag("--show", result_.shows_data)->excludes(erase, work, retry, drop);
+    CLI::Option* const send =
+        add_text(entity, "--send", result_.message)->excludes(erase, work, retry, drop);
+    // As a second value of --send, CLI11 would split an array at its commas.
+    entity.add_option("JSON", result_.message_json)->needs(send);
+    entity.add_flag("--create", result_.may_create)->needs(send);
+    entity.add_flag("--show", result_.shows_data)->excludes(erase, work, retry, drop, send);
     entity.add_flag("--yes", result_.is_confirmed);
     add_text(add_command(program_, "entities", command::entities), "TYPE", result_.type)
         ->required();
+    CLI::App& dump = add_command(program_, "dump", command::dump);
+    add_text(dump, "TYPE", result_.type)->required();
+    dump.add_flag("--events", result_.dumps_events);
+    dump.add_flag("--states", result_.dumps_states);
   }
 
   void add_journal() {

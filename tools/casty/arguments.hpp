@@ -39,6 +39,7 @@ enum class command {
   tree,
   entity,
   entities,
+  dump,
   journal_entities,
   journal_events,
   journal_tail,
@@ -58,6 +59,8 @@ struct arguments {
   std::string id = {};                     // of `entity` and `events`
   std::string retried = {};                // --retry
   std::string dropped = {};                // --drop
+  std::string message = {};                // --send
+  std::string message_json = "{}";
   std::string projection = {};             // of `retire`
   std::string journal = {};
   std::vector<std::string> paths = {};  // of `import`
@@ -71,6 +74,9 @@ struct arguments {
   bool erases = false;
   bool lists_work = false;
   bool shows_data = false;  // --show
+  bool may_create = false;
+  bool dumps_events = false;
+  bool dumps_states = false;
   bool is_once = false;
   bool is_cancelled = false;               // --cancel
   bool is_json = false;

@@ -22,8 +22,9 @@ of the program. The program is a node, or has a casty::observer.
 
   top              what is wrong, and where the time goes
   tree [PATH]      the actors, their mailboxes, and what they await
-  entity TYPE ID   where an entity is, and what it awaits; its stored work, and its erasure
+  entity TYPE ID   the place, state and stored work of an entity; a message to it; its erasure
   entities TYPE    the ids of the stored entities of a type
+  dump TYPE        all events or states of a type, as JSON lines
   journal COMMAND  the entities and events of a journal
   cluster COMMAND  members, shards and distributed data; changes, export and import
 
@@ -66,6 +67,7 @@ example:
     help_text{"entity",
               R"(usage: casty entity TYPE ID [--erase [--yes]] [--node HOST:PORT] [--json]
        casty entity TYPE ID --show | --work | --retry ITEM | --drop ITEM [--yes]
+       casty entity TYPE ID --send MESSAGE [JSON] [--create] [--yes]
 
 Prints the shard of an entity, and its owner. If the owner runs on this machine, it adds
 whether the entity runs, its mailbox, and what it awaits. The command does not start the
@@ -87,12 +89,19 @@ entity. Put -- before an ID that begins with a dash.
   --drop ITEM
            remove an item of that list, for good. A delivery that is under way may still arrive.
            A call ends with the outcome unanswered, if the entity's protocol lists that message.
+  --send MESSAGE [JSON]
+           send a message to an entity of a hosted type, and print its reply after the commit.
+           The name and the JSON are those of the HTTP gateway; the default is {}. Exits with 1
+           if the message is wrong or rejected, or if its handler throws; nothing has changed
+           then. After a timeout or Ctrl-C, it may have been applied. It is never sent twice.
+  --create also send it if the entity has never stored anything, or is erased
   --yes    do not ask for a confirmation
 
-The owner of the entity logs each retry and drop.
+The owner of the entity logs each retry, drop and message.
 
 example:
   casty entity accounts alice --show
+  casty entity accounts alice --send Deposit '{"cents": 500}'
   casty entity accounts alice --drop reminder:expiry
   casty entity accounts alice --erase
 )"},
@@ -109,6 +118,25 @@ each line is an object, whose key is the exact id in percent-encoding.
 example:
   casty entities accounts | sort
 )"},
+    help_text{"dump",
+              R"(usage: casty dump TYPE --events | --states [--node HOST:PORT]
+
+Prints the data of a type from the whole cluster, for jq, sqlite3 and other tools. Each line
+is a JSON object with id, sequence, type and value. Run it on a node that hosts the type,
+because only such a node has the names of the fields.
+
+  --events  all stored events, in order for each entity. A line also has the time of the
+            commit in UTC, or null if that is unknown. No entity starts.
+  --states  the current state of each entity. This starts eight entities at a time, and
+            passivates those that were not running.
+
+The service continues meanwhile, so a dump is not a snapshot of one moment, and not a backup.
+The progress, notes and unreadable entities go to the standard error. Exits with 1 if the
+dump is incomplete. A closed pipe or Ctrl-C ends it without harm.
+
+example:
+  casty dump bookings --states | jq -r 'select(.value.status == "failed") | .id'
+)"},
     help_text{"journal",
               R"(usage: casty journal COMMAND [--journal NAME] [--node NAME] [--json]
        casty journal COMMAND --file PATH [--json]
@@ -116,6 +144,7 @@ example:
 
 Reads a journal. The program must have added the journal to its observer. With --file, the
 command reads a temporary copy of a closed SQLite journal. Only accept-loss changes a file.
+For the events of all entities of a sharded type, use casty dump TYPE --events.
 
   entities        the ids of all entities
   events ID       the events of one entity, by its id or its name in the journal

@@ -21,14 +21,15 @@
 #include "arguments.hpp"
 #include "copy_report.hpp"
 #include "data_report.hpp"
+#include "dump.hpp"
 #include "inspect.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "node_client.hpp"
 #include "node_files.hpp"
-#include "observe/local_server.hpp"
 #include "observe/query.hpp"
 #include "output.hpp"
 #include "report.hpp"
+#include "send.hpp"
 #include "transfers.hpp"
 #include "work_report.hpp"
 
@@ -220,7 +221,7 @@ std::string escaped(const std::string& text) {
 
 // A node closes the connection if a request is too long.
 bool fits(const std::string& request) {
-  return request.size() + sizeof("casty 1 ") <= casty::observe::local_server::request_bytes_max;
+  return request.size() + sizeof("casty 1 ") <= tool::short_request_bytes_max;
 }
 
 // The node recovers the shards that the operator has confirmed, even if more wait by then.
@@ -390,6 +391,9 @@ int erase_entity(const arguments& asked) {
 }
 
 int execute_for_entity(const arguments& asked) {
+  if (!asked.message.empty()) {
+    return tool::send_message(asked, &confirm);
+  }
   if (!asked.dropped.empty()) {
     confirm(asked, "This removes " + asked.dropped + " from the entity, for good." +
                        (asked.dropped.starts_with("call:")
@@ -456,6 +460,8 @@ int execute(const arguments& asked) {
       return execute_for_entity(asked);
     case tool::command::entities:
       return tool::show_entity_ids(asked);
+    case tool::command::dump:
+      return tool::dump_type(asked);
     case tool::command::journal_entities:
     case tool::command::journal_events:
     case tool::command::journal_tail:

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
@@ -9,6 +10,7 @@
 #include <set>
 #include <stdexcept>
 #include <system_error>
+#include <thread>
 #include <vector>
 
 #include <sys/socket.h>
@@ -117,7 +119,7 @@ json::object read(const std::string& path, const std::string& reply) {
                                " runs an earlier release of casty, which only knows casty cluster");
     }
     if (reason.starts_with("unknown request '")) {
-      throw std::runtime_error(filesystem::path(path).stem().string() +
+      throw earlier_release(filesystem::path(path).stem().string() +
                                " runs an earlier release of casty, which lacks this command; "
                                "update all nodes");
     }
@@ -262,15 +264,39 @@ pid_t node_client::process() const {
              : 0;
 }
 
-json::object node_client::send(const std::string& request) const {
-  if (request.size() + sizeof("casty 1 ") > casty::observe::local_server::request_bytes_max) {
-    throw usage_error("the arguments are too long");
+std::string node_client::exchange(const std::string& request, std::size_t bytes_max) const {
+  if (request.size() + sizeof("casty 1 ") > bytes_max) {
+    throw usage_error("the arguments are too long; in percent-encoding, the limit is " +
+                      std::to_string(bytes_max / 1024) + " KiB");
   }
-  const std::optional<std::string> reply = ask(path_, request);
+  std::optional<std::string> reply = ask(path_, request);
   if (!reply) {
     throw std::runtime_error("the node has ended");
   }
-  return read(path_, *reply);
+  return std::move(*reply);
+}
+
+json::object node_client::send(const std::string& request) const {
+  return read(path_, exchange(request, short_request_bytes_max));
+}
+
+job_result node_client::run_job(const std::string& request) const {
+  constexpr std::size_t bytes_max = casty::observe::local_server::request_bytes_max;
+  const std::string polling =
+      "result " + json::value_to<std::string>(read(path_, exchange(request, bytes_max)).at("job"));
+  for (;;) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(5));
+    const std::string reply = exchange(polling, bytes_max);
+    const std::size_t output_at = reply.find('\n') + 1;
+    const json::object head = read(path_, reply.substr(0, output_at));
+    if (const json::value* const bytes = head.if_contains("bytes")) {
+      const auto size = bytes->to_number<std::size_t>();
+      if (reply.size() - output_at < size) {
+        throw std::runtime_error(path_ + ": the node has closed the connection");
+      }
+      return {head.at("result"), reply.substr(output_at, size)};
+    }
+  }
 }
 
 }  // namespace tool

@@ -3,13 +3,30 @@
 /// requests.
 #pragma once
 
+#include <cstddef>
+#include <stdexcept>
 #include <string>
 
 #include <sys/types.h>
 
 #include <boost/json/object.hpp>
+#include <boost/json/value.hpp>
 
 namespace tool {
+
+/// The limit of a node of release 0.5, for the requests that it has.
+inline constexpr std::size_t short_request_bytes_max = 4096;
+
+/// The node does not have the request, so it has done nothing.
+struct earlier_release : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
+/// See `cluster/admin/value_admin.hpp`.
+struct job_result {
+  boost::json::value fields;
+  std::string output;
+};
 
 /// A running node, reached through its local socket.
 class node_client {
@@ -30,6 +47,10 @@ class node_client {
   /// @returns  The reply.
   /// @throws   `std::runtime_error` with the reason, if the node refuses or does not reply.
   boost::json::object send(const std::string& request) const;
+  /// Sends a request that begins a job, and waits until the node has ended that job.
+  ///
+  /// @throws  Like `send`.
+  [[nodiscard]] job_result run_job(const std::string& request) const;
   /// The state of the cluster.
   [[nodiscard]] boost::json::object status() const { return send("status"); }
   /// Requests a view of `observe/station.hpp`.
@@ -39,6 +60,7 @@ class node_client {
 
  private:
   node_client() = default;
+  [[nodiscard]] std::string exchange(const std::string& request, std::size_t bytes_max) const;
 
   std::string path_;
 };

@@ -91,6 +91,21 @@ void begin_history(admin_call& call) {
   call.reply_with("listing", json_string(id));
 }
 
+void begin_message_order(admin_call& call) {
+  const observe::query asked(call.words[0]);
+  const std::string id = call.node.listings().values().send(
+      call.now, {asked.text("type"), asked.text("id"), asked.text("message"), asked.text("json"),
+                 asked.has("create"), nullptr});
+  call.reply_with("job", json_string(id));
+}
+
+void begin_dump(admin_call& call) {
+  const observe::query asked(call.words[0]);
+  const std::string id = call.node.listings().values().dump(
+      call.now, {asked.text("type"), asked.has("states"), asked.text("cursor"), {}});
+  call.reply_with("job", json_string(id));
+}
+
 constexpr request_row request_rows[] = {
     {"status", 0, [](admin_call& /*call*/) {}},
     {"findings", 0,
@@ -124,6 +139,12 @@ constexpr request_row request_rows[] = {
     {"erase", 1, begin_erasure},
     {"work", 1, begin_work_order},
     {"history", 1, begin_history},
+    {"send", 1, begin_message_order},
+    {"dump", 1, begin_dump},
+    {"result", 1,
+     [](admin_call& call) {
+       call.reply = call.node.listings().values().take_result(call.words[0]);
+     }},
     {"entities-page", 1,
      [](admin_call& call) {
        call.reply_with("page", call.node.listings().take_page(call.words[0]));

@@ -40,6 +40,11 @@
 ///                begins to `list` the stored messages of an entity, or to `retry` or `drop` one
 ///   entities-page LISTING
 ///                the reply has the next `page`, or null until it has arrived
+///   send ?type=TYPE&id=ID&message=NAME&json=JSON[&create]
+///                sends a message to an entity; the reply has the id of a `job`
+///   dump ?type=TYPE&cursor=CURSOR[&states]
+///                the same for a page of events or states
+///   result JOB   the only reply with further lines: see `value_admin`
 ///
 /// Requests return at once. Clients repeat `status` until the change has happened.
 #pragma once

@@ -7,6 +7,7 @@
 
 #include "casty/actor.hpp"
 #include "cluster/admin/admin_jobs.hpp"
+#include "cluster/admin/value_admin.hpp"
 #include "cluster/services/entity_listing.hpp"
 #include "cluster/services/entity_orders.hpp"
 #include "observe/event_text.hpp"
@@ -16,7 +17,7 @@ namespace casty::cluster {
 /// @thread  The event loop.
 class listing_admin {
  public:
-  explicit listing_admin(actor_system& node) noexcept : node_(node) {}
+  explicit listing_admin(actor_system& node) noexcept : node_(node), values_(node) {}
 
   /// Begins to read the first page, and returns the id of the listing.
   [[nodiscard]] std::string begin(duration now, const std::string& type);
@@ -31,6 +32,8 @@ class listing_admin {
   ///
   /// @throws  `request_refusal` if the listing has failed, or is unknown.
   [[nodiscard]] std::string take_page(const std::string& id);
+
+  [[nodiscard]] value_admin& values() noexcept { return values_; }
 
  private:
   struct page {
@@ -48,6 +51,7 @@ class listing_admin {
 
   actor_system& node_;
   admin_jobs<page> pages_;  // the open one of each listing
+  value_admin values_;
 };
 
 }  // namespace casty::cluster

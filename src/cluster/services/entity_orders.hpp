@@ -1,6 +1,6 @@
 /// @file
-/// Lists, retries and drops the stored messages of an entity, for the program `casty`. The folder
-/// sharding implements it.
+/// Lists, retries and drops the stored messages of an entity, and sends it a message, for the
+/// program `casty`. The folder sharding implements it.
 #pragma once
 
 #include <functional>
@@ -8,6 +8,7 @@
 
 #include "casty/cluster/detail/shard_directory.hpp"
 #include "casty/persistence/journal.hpp"
+#include "persistence/messages/order_reports.hpp"
 #include "persistence/messages/work_listing.hpp"
 
 namespace casty::cluster {
@@ -26,5 +27,18 @@ struct work_order {
 ///
 /// @throws  `casty::error` with bad_argument or too_large.
 void start_work_order(clustered_actor_system& node, work_order order);
+
+/// See `run_sent_message`.
+struct message_order {
+  std::string type;
+  std::string id;
+  std::string message;
+  std::string json;
+  bool may_create;
+  std::function<void(const casty::detail::send_report& report)> done;
+};
+
+/// Returns at once. Calls `done` once, from any thread. The message is never sent twice.
+void start_message_order(clustered_actor_system& node, message_order order);
 
 }  // namespace casty::cluster

@@ -5,12 +5,14 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <variant>
 #include <vector>
 
 #include "persistence/messages/message_format.hpp"
+#include "persistence/messages/reply_capture.hpp"
 
 namespace casty::detail {
 
@@ -48,10 +50,18 @@ struct publication_task {
   std::vector<std::string> values = {};
 };
 
-/// An order of `casty entity`: see work_orders.hpp.
+/// An order of `casty entity`: see work_orders.hpp and data_orders.hpp.
 struct operator_task {
+  [[nodiscard]] bool sends_message() const noexcept {
+    return action == "send" || action == "create";
+  }
+  [[nodiscard]] bool reads_state() const noexcept { return action == "state"; }
+
   std::string action = {};
-  std::string item = {};
+  std::string item = {};                      // or the name of the message
+  std::string json = {};                      // of the message
+  std::string origin = {};                    // as in `erasure_task`
+  std::shared_ptr<reply_capture> reply = {};  // of the message; the shard actor adds it
 };
 
 /// The `work_queue` of the entity may run a turn.

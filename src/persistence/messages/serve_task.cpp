@@ -4,6 +4,7 @@
 
 #include "core/error_detail.hpp"
 #include "persistence/entities/call_notes.hpp"
+#include "persistence/messages/data_orders.hpp"
 #include "persistence/messages/stored_work.hpp"
 #include "persistence/messages/work_orders.hpp"
 
@@ -57,6 +58,13 @@ task<void> take_erasure(entity_state& state, command_batch& batch, const open_ta
   }
 }
 
+task<void> take_order(entity_state& state, command_batch& batch, const open_task& posted) {
+  const auto& order = std::get<operator_task>(posted.content);
+  return order.sends_message() ? run_sent_message(state, batch, posted)
+         : order.reads_state() ? report_state(state, posted)
+                               : carry_out_order(state, batch, posted);
+}
+
 task<behavior_base> serve_at_once(entity_state& state, command_batch& batch,
                                   const open_task& posted) {
   if (!state.is_current() || (!posted.is<receipt_task>() && batch.is_open())) {
@@ -64,7 +72,7 @@ task<behavior_base> serve_at_once(entity_state& state, command_batch& batch,
   }
   auto serving = posted.is<receipt_task>()   ? take_receipt(state, batch, posted)
                  : posted.is<erasure_task>() ? take_erasure(state, batch, posted)
-                                             : carry_out_order(state, batch, posted);
+                                             : take_order(state, batch, posted);
   co_await serving;
   co_return behavior_base(outcome::same);
 }

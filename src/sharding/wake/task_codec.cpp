@@ -30,7 +30,11 @@ struct task_encoder {
                         .epoch = publication.epoch};
   }
   record operator()(const operator_task& order) const {
-    return call_content{.kind = call_kind::order, .values = {order.action, order.item}};
+    call_content content{.kind = call_kind::order, .values = {order.action, order.item}};
+    if (order.sends_message()) {
+      content.values.push_back(order.json);
+    }
+    return content;
   }
   record operator()(outcome_task&& ended) const {
     return call_content{.kind = call_kind::outcome,
@@ -48,6 +52,14 @@ struct task_encoder {
   record operator()(const wake_up_task& /*local*/) const { return {}; }
   record operator()(const turn_task& /*local*/) const { return {}; }
 };
+
+// The entity refuses an empty action, like any unknown one.
+operator_task order_in(std::vector<std::string> words) {
+  const std::size_t count = words.size();
+  words.resize(3);
+  operator_task order{std::move(words[0]), std::move(words[1]), std::move(words[2])};
+  return count == (order.sends_message() ? 3U : 2U) ? std::move(order) : operator_task();
+}
 
 }  // namespace
 
@@ -84,9 +96,7 @@ std::optional<entity_task> from_wire(std::string_view bytes) {
                             .step = static_cast<attempt_step>(content.epoch),
                             .process = content.erasure_id};
       }
-      // The entity refuses an empty action, like any unknown one.
-      return content.values.size() == 2 ? operator_task{content.values[0], content.values[1]}
-                                        : operator_task{};
+      return order_in(std::move(content.values));
     case call_kind::outcome:
       return outcome_task{.reminder_key = std::move(content.mark.sender),
                           .message = std::move(content.message)};

@@ -13,6 +13,7 @@
 #include "runtime/routing/mailbox_marker.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/shard_runner.hpp"
+#include "sharding/wake/captured_reply.hpp"
 #include "sharding/wake/task_codec.hpp"
 
 namespace casty::sharding {
@@ -59,19 +60,27 @@ void post_publication(const actor_handle& entity, const detail::open_task& poste
 class task_parcel final : public shard_parcel {
  public:
   task_parcel(shard_header route, std::string entity, detail::open_task&& posted,
-              const detail::message_sealer* sealers)
+              const detail::message_sealer* sealers, const actor_handle& shard_actor)
       : shard_parcel(route),
         entity_(std::move(entity)),
         task_(std::make_shared<detail::open_task>(std::move(posted))),
-        sealers_(sealers) {
+        sealers_(sealers),
+        shard_actor_(shard_actor) {
     is_repeated = true;
-    is_quiet = !task_->is_queued_work() && !is_publication();
+    is_quiet = !task_->is_queued_work() && !is_publication() &&
+               (order() == nullptr || !order()->sends_message());
   }
 
   [[nodiscard]] const std::string& entity() const noexcept override { return entity_; }
   void deliver(const actor_handle& entity) override {
+    const bool is_dumped = order() != nullptr && order()->reads_state();
     is_publication() ? post_publication(entity, *task_, sealers_)
                      : detail::post_task(entity, std::move(task_));
+    if (is_dumped) {  // otherwise a dump would load all entities into memory
+      detail::post_marker(entity, [to = shard_actor_, id = entity_](std::uint32_t /*failures*/) {
+        tell(to, event_for(&shard::passivate_unused, id));
+      });
+    }
   }
   [[nodiscard]] std::size_t bytes() const noexcept override {
     return sizeof(*task_) + detail::heap_bytes(task_->content);
@@ -100,6 +109,9 @@ class task_parcel final : public shard_parcel {
   }
 
  private:
+  [[nodiscard]] const detail::operator_task* order() const noexcept {
+    return std::get_if<detail::operator_task>(&task_->content);
+  }
   [[nodiscard]] bool is_publication() const noexcept {
     return task_->is<detail::publication_task>();
   }
@@ -107,6 +119,7 @@ class task_parcel final : public shard_parcel {
   std::string entity_;
   std::shared_ptr<detail::open_task> task_;
   const detail::message_sealer* sealers_;
+  actor_handle shard_actor_;
 };
 
 std::string address_of_origin(const shard_runner& runner, std::uint64_t origin) {
@@ -132,9 +145,14 @@ void route_task(shard_runner& runner, shard_header header, std::string entity,
   if (auto* const erasure = std::get_if<detail::erasure_task>(&posted.content)) {
     erasure->origin = address_of_origin(runner, header.origin);
   }
+  if (auto* const order = std::get_if<detail::operator_task>(&posted.content);
+      order != nullptr && order->sends_message()) {
+    order->reply = std::make_shared<captured_reply>(detail::system_of(runner.self().actor));
+    order->origin = address_of_origin(runner, header.origin);
+  }
   posted.readers = runner.type().protocol.readers;
-  runner.logic().receive(std::make_unique<task_parcel>(header, std::move(entity), std::move(posted),
-                                                       runner.type().protocol.sealers));
+  runner.logic().receive(std::make_unique<task_parcel>(
+      header, std::move(entity), std::move(posted), runner.type().protocol.sealers, runner.self()));
 }
 
 void receive_task(shard_runner& runner, detail::shard_call& posted) {

@@ -54,36 +54,87 @@ void end_order(const work_order& order, const result<detail::call_result>& reply
   order.done(status, listing);
 }
 
+future<detail::call_result> post_order(detail::system_services* system,
+                                       const detail::actor_handle& shard, const std::string& id,
+                                       detail::operator_task order) {
+  detail::ask_state* const block = detail::open_ask_for<detail::call_result>(system);
+  auto asked = detail::ask_access::make<future<detail::call_result>>(block);
+  sharding::send_task(
+      shard, id, {std::move(order), {}, detail::reply_access::make<detail::call_result>(block)});
+  return std::move(asked).within(work_order_timeout);
+}
+
 // An entity whose start fails leaves the order in its mailbox. Its shard then knows the reason.
 void send_order(detail::system_services* system, const detail::actor_handle& shard,
                 work_order order, unsigned attempts_left) {
-  detail::ask_state* const block = detail::open_ask_for<detail::call_result>(system);
-  auto asked = detail::ask_access::make<future<detail::call_result>>(block);
-  sharding::send_task(shard, order.id,
-                      {detail::operator_task{order.action, order.item},
-                       {},
-                       detail::reply_access::make<detail::call_result>(block)});
-  std::move(asked)
-      .within(work_order_timeout)
-      .then([=, order = std::move(order)](const result<detail::call_result>& reply) {
-        if (!reply && reply.error() == errc::dead_target && attempts_left > 1) {
-          send_order(system, shard, order, attempts_left - 1);
-        } else {
-          end_order(order, reply);
-        }
-      });
+  future<detail::call_result> asked =
+      post_order(system, shard, order.id, {order.action, order.item});
+  std::move(asked).then([=, order = std::move(order)](const result<detail::call_result>& reply) {
+    if (!reply && reply.error() == errc::dead_target && attempts_left > 1) {
+      send_order(system, shard, order, attempts_left - 1);
+    } else {
+      end_order(order, reply);
+    }
+  });
+}
+
+// Only the failures that precede the handler prove that nothing has changed.
+detail::send_report report_of_message(const result<detail::call_result>& reply) {
+  if (!reply) {
+    const errc failure = reply.error();
+    if (failure == errc::not_event_sourced) {
+      return {"refused", "only an entity of a hosted type takes messages in JSON"};
+    }
+    if (failure == errc::bad_argument || failure == errc::start_failed ||
+        failure == errc::schema_mismatch) {
+      return {"refused", text_of_failed_order(failure)};
+    }
+    return {"unknown", "the entity has not replied (" + std::string(to_string(failure)) + ')'};
+  }
+  if (reply->failure == errc::bad_argument) {
+    return {"refused", "the owner of the entity runs casty 0.5; update all nodes"};
+  }
+  if (reply->failure != errc{}) {
+    return {"refused", reply->reason};
+  }
+  try {
+    return detail::report_in<detail::send_report>(*reply);
+  } catch (const error& unreadable) {
+    return {"unknown", std::string(detail::detail_of(unreadable))};
+  }
+}
+
+detail::actor_handle shard_for_order(clustered_actor_system& node, const std::string& type,
+                                     const std::string& id) {
+  detail::check_entity_id(id);
+  detail::shard_directory& directory = detail::shards_of(node);
+  const auto storage = sharding::find_storage(directory, type);
+  reject_if(storage == nullptr || storage->layout().is_data,
+            "this node has not spawned the type '" + type + "'");
+  return sharding::find_shard_actor(directory, type, id);
 }
 
 }  // namespace
 
 void start_work_order(clustered_actor_system& node, work_order order) {
-  detail::check_entity_id(order.id);
-  detail::shard_directory& directory = detail::shards_of(node);
-  const auto storage = sharding::find_storage(directory, order.type);
-  reject_if(storage == nullptr || storage->layout().is_data,
-            "this node has not spawned the type '" + order.type + "'");
-  const detail::actor_handle shard = sharding::find_shard_actor(directory, order.type, order.id);
+  const detail::actor_handle shard = shard_for_order(node, order.type, order.id);
   send_order(detail::services_of(node), shard, std::move(order), attempts_max);
+}
+
+void start_message_order(clustered_actor_system& node, message_order order) {
+  detail::actor_handle shard;
+  try {
+    shard = shard_for_order(node, order.type, order.id);
+  } catch (const error& refused) {
+    order.done({"refused", std::string(detail::detail_of(refused))});
+    return;
+  }
+  future<detail::call_result> asked =
+      post_order(detail::services_of(node), shard, order.id,
+                 {order.may_create ? "create" : "send", order.message, order.json});
+  std::move(asked).then([done = std::move(order.done)](const result<detail::call_result>& reply) {
+    done(report_of_message(reply));
+  });
 }
 
 }  // namespace casty::cluster

@@ -100,6 +100,18 @@ TEST_CASE("sharding/wake/task_codec: an order without its two words has no actio
   CHECK(std::get<detail::operator_task>(decoded(bytes)).action.empty());
 }
 
+TEST_CASE("sharding/wake/task_codec: a message of an operator keeps its JSON, but not its origin") {
+  const std::string bytes =
+      detail::to_wire(detail::operator_task{"send", "Pay", "{}", "claimed"}).value_or("");
+
+  const auto order = std::get<detail::operator_task>(decoded(bytes));
+
+  CHECK(order.sends_message());
+  CHECK(order.item == "Pay");
+  CHECK(order.json == "{}");
+  CHECK(order.origin.empty());
+}
+
 TEST_CASE("sharding/wake/task_codec: a step of an attempt travels as an order without an action") {
   using enum detail::attempt_step;
   for (const detail::attempt_step step : {begins, begins_alone, ended, withdrawn, continues}) {

@@ -60,6 +60,7 @@ struct command_handler {
   ask_state* (*ask_of)(const void* message) = nullptr;
   // The type of the message, for the log. Only the hosted forms have it.
   std::string_view short_form_of = {};
+  bool has_verdict = false;  // its reply can reject the command
 };
 
 /// In the order of the protocol.

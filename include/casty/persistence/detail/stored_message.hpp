@@ -50,12 +50,15 @@ struct call_result {
   bool has_existed = false;  // for an erasure
 };
 
+using message_maker = void* (*)(wire::input_archive& from);
+
 /// Decodes one message of a protocol. All fields are null if the message cannot be stored.
 struct message_reader {
   bool (*is_titled)(std::string_view name) = nullptr;
   bool (*accept_title)(std::string_view name) = nullptr;
   void* (*read)(const stored_message& stored) = nullptr;
   void (*destroy)(void* message) = nullptr;
+  message_maker make = nullptr;  // of the current version; only the readers of a shard have it
 };
 /// In the order of the protocol.
 using message_readers = std::span<const message_reader>;
@@ -65,9 +68,10 @@ template <class Message>
   return new Message(wire::decode_stored<Message>(stored.label(), stored.view()));
 }
 template <class Message>
-[[nodiscard]] constexpr message_reader reader_with(void* (*read)(const stored_message&)) noexcept {
+[[nodiscard]] constexpr message_reader reader_with(void* (*read)(const stored_message&),
+                                                   message_maker make = nullptr) noexcept {
   return {&wire::is_titled<Message>, &wire::detail::accept_title<Message>, read,
-          [](void* message) { delete static_cast<Message*>(message); }};
+          [](void* message) { delete static_cast<Message*>(message); }, make};
 }
 
 template <class Message>

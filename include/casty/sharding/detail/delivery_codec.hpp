@@ -84,21 +84,23 @@ struct delivery_writer {
                                   void* (*make)(wire::input_archive& from));
 
 template <class Message>
+[[nodiscard]] void* make_sendable(wire::input_archive& from) {
+  return new Message(wire::detail::maker<Message>::make(from));
+}
+
+template <class Message>
 [[nodiscard]] void* read_delivery(const stored_message& stored) {
   if constexpr (wire::upcasted<Message> && wire::serializable<Message>) {
     return detail::read_storable<Message>(stored);
   } else {
-    return detail::read_sendable(stored, wire::label_of<Message>,
-                                 [](wire::input_archive& from) -> void* {
-                                   return new Message(wire::detail::maker<Message>::make(from));
-                                 });
+    return detail::read_sendable(stored, wire::label_of<Message>, &make_sendable<Message>);
   }
 }
 
 template <class... Messages>
 [[nodiscard]] message_readers delivery_readers(meta::type_list<Messages...> /*all*/) noexcept {
   static constexpr std::array<message_reader, sizeof...(Messages)> readers{
-      detail::reader_with<Messages>(&read_delivery<Messages>)...};
+      detail::reader_with<Messages>(&read_delivery<Messages>, &make_sendable<Messages>)...};
   return readers;
 }
 

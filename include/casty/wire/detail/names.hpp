@@ -209,17 +209,35 @@ constinit const type_names names_of<Type>::value = {
     was_stored_empty<Type>,
     is_c_string<Type>};
 
+/// Appends the bytes of the current version, for stored bytes of an earlier one.
+using bytes_upcaster = void (*)(const type_label& stored, byte_view from, byte_buffer& to);
+
+template <class Type>
+void upcast_bytes(const type_label& stored, byte_view from, byte_buffer& to) {
+  const Type value = wire::decode_stored<Type>(stored, from);
+  detail::encode_value(to, origin::storage, kind_of_value<Type>, &writer<Type>::write,
+                       __builtin_addressof(value));
+}
+template <class Type>
+inline constexpr bytes_upcaster upcaster_of = nullptr;
+template <upcasted Type>
+  requires serializable<Type>
+inline constexpr bytes_upcaster upcaster_of<Type> = &detail::upcast_bytes<Type>;
+
 /// The names of a stored type, for tools that meet its values in a journal.
 struct named_value {
   bool (*is_titled)(std::string_view name) = nullptr;  // null: the type cannot be stored
   std::uint32_t version = 0;
   const type_names* names = nullptr;
+  const type_label* label = nullptr;
+  bytes_upcaster upcast = nullptr;  // null without an upcaster
 };
 
 template <class Type>
 inline constexpr named_value as_named = {};
 template <sendable Type>
 inline constexpr named_value as_named<Type> = {&wire::is_titled<Type>, version_of<Type>,
-                                               &names_of<Type>::value};
+                                               &names_of<Type>::value, &label_of<Type>,
+                                               upcaster_of<Type>};
 
 }  // namespace casty::wire::detail
