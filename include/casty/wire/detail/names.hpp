@@ -154,7 +154,7 @@ template <converted Type>
   requires serializable<Type>
 inline constexpr void (*check_of<Type>)(byte_view) = [](byte_view bytes) {
   input_archive from;
-  from.begin(bytes);
+  from.begin(bytes, missing_fields::marked);
   (void)maker<Type>::make(from);
 };
 
@@ -166,7 +166,7 @@ concept repeats_keys =
 template <class Type>
 inline constexpr std::size_t required_fields_of = 0;
 template <derived_layout Struct>
-  requires(!std::is_default_constructible_v<Struct> && !adapted_for_hana<Struct>)
+  requires(!read_in_place<Struct> && !adapted_for_hana<Struct>)
 inline constexpr std::size_t required_fields_of<Struct> =
     detail::count_required<Struct>(std::make_index_sequence<member_count<Struct>>{});
 template <derived_layout Struct>
