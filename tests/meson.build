@@ -214,6 +214,7 @@ unit_tests = {
     'cluster/driver/seed_names.cpp',
     'cluster/members.cpp',
     'cluster/client_credentials.cpp',
+    'cluster/node/credential_report.cpp',
     'cluster/node/node_options.cpp',
     'cluster/node/socket_platform.cpp',
     'cluster/node/store_options.cpp',
@@ -228,6 +229,7 @@ unit_tests = {
   'membership': [
     'cluster/admin/admin.cpp',
     'cluster/admin/copy_admin.cpp',
+    'cluster/admin/link_findings.cpp',
     'cluster/broadcast.cpp',
     'cluster/driver/attached_services.cpp',
     'cluster/driver/membership_driver.cpp',

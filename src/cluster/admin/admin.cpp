@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "casty/core/error.hpp"
+#include "cluster/admin/link_findings.hpp"
 #include "cluster/admin/refusal.hpp"
 #include "cluster/state/list_text.hpp"
 #include "cluster/state/shard_ranges.hpp"
@@ -95,11 +96,14 @@ std::string idle_contact_text(const std::string& contact) {
          contact + ".";
 }
 
-std::string restart_wait_text(const std::vector<std::string>& seeds) {
+std::string restart_wait_text(const std::vector<std::string>& seeds,
+                              const net::link_problems& problems) {
   return "This node was the last one to stop, so its data_dir may be an older copy. It waits until "
          "more than half of its seed_nodes have replied. Missing: " +
-         list_text(seeds) +
-         ". Start one of them. If they are gone for good, use casty cluster take-over.";
+         list_text(seeds) + '.' +
+         advice_on_missing(
+             problems, seeds,
+             "Start one of them. If they are gone for good, use casty cluster take-over.");
 }
 
 std::string seconds_since(duration now, duration then) {
@@ -279,7 +283,7 @@ std::vector<admin::obstacle> admin::membership_obstacles(duration now) const {
                      "some space; the node tries again each second."});
   }
   if (const std::vector<std::string> seeds = driver_.awaited_seeds(); !seeds.empty()) {
-    found.push_back({"missing_seeds", restart_wait_text(seeds), seeds});
+    found.push_back({"missing_seeds", restart_wait_text(seeds, settings_.link_problems()), seeds});
   } else if (const std::string contact = core->idle_contact(); !contact.empty()) {
     found.push_back({lost_majority, idle_contact_text(contact), {contact}});
   } else if (core->cluster_id() == 0) {
@@ -287,13 +291,13 @@ std::vector<admin::obstacle> admin::membership_obstacles(duration now) const {
       found.push_back({"seed_nodes", problem + "."});
     }
     if (std::vector<std::string> missing = core->missing_founders(); !missing.empty()) {
-      std::string advice = "casty cluster form";
+      std::string advice = "If they are gone for good, use casty cluster form";
       for (const std::string& each : missing) {
         advice += " --without " + each;
       }
       found.push_back({"missing_founders",
                        "No cluster forms before all founders run. Missing: " + list_text(missing) +
-                           ". If they are gone for good, use " + advice,
+                           '.' + advice_on_missing(settings_.link_problems(), missing, advice),
                        std::move(missing)});
     }
     if (found.empty()) {
@@ -388,14 +392,16 @@ admin::obstacle admin::missing_leader(duration now) const {
   return {lost_majority,
           "The cluster has no leader: " + std::to_string(needed) + " of " +
               std::to_string(voters.size()) + " voters must run. Missing: " + list_text(named) +
-              ". If they are gone for good, use casty cluster take-over.",
+              '.' +
+              advice_on_missing(settings_.link_problems(), missing,
+                                "If they are gone for good, use casty cluster take-over."),
           missing};
 }
 
 std::string admin::missing_majority(duration now) const {
   const membership* const core = driver_.core();
   if (const std::vector<std::string> seeds = driver_.awaited_seeds(); !seeds.empty()) {
-    return restart_wait_text(seeds);
+    return restart_wait_text(seeds, settings_.link_problems());
   }
   if (core != nullptr && !core->idle_contact().empty()) {
     return idle_contact_text(core->idle_contact());

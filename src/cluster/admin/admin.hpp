@@ -19,6 +19,7 @@
 #include "cluster/driver/membership_driver.hpp"
 #include "cluster/services/node_journals.hpp"
 #include "cluster/services/node_shards.hpp"
+#include "net/peer/link_problem.hpp"
 
 namespace casty::cluster {
 
@@ -33,6 +34,7 @@ class admin {
     std::string address = {};  // of this node
     std::uint32_t required_quorum = 0;
     std::function<bool(const std::string& address)> has_bad_link = {};
+    std::function<net::link_problems()> link_problems = {};
   };
 
   /// @param seeds   Outlives this object, like the other references.

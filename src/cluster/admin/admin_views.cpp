@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cluster/admin/admin.hpp"
+#include "cluster/admin/link_findings.hpp"
 #include "cluster/admin/refusal.hpp"
 #include "cluster/state/list_text.hpp"
 #include "consensus/voter_changes.hpp"
@@ -217,6 +218,7 @@ observe::node_report admin::report(duration now) const {
     cluster_report_.add_to(made, *core->state(), copies_.reports());
     add_projections(made, *core->state(), journals_);
   }
+  explain_links(settings_.link_problems(), made.findings);
   return made;
 }
 

@@ -396,7 +396,7 @@ clustered_actor_system::clustered_actor_system(const cluster_options& options)
   cluster::check_options(options);
   cluster::warn_of_ignored_keys(log(), options);
   parts_ = std::make_unique<parts>(*this, options,
-                                   std::make_unique<cluster::socket_platform>(log(), options));
+                                   std::make_unique<cluster::socket_platform>(*this, options));
   parts::check_seed_names(*this, options);
   if (options.required_quorum != 0) {
     wait_for_members(options);
@@ -416,7 +416,7 @@ clustered_actor_system::clustered_actor_system(const client_options& options,
     : actor_system(system_options_of(cluster::node_options_of(options))),
       parts_(std::make_unique<parts>(
           *this, options,
-          std::make_unique<cluster::socket_platform>(log(), cluster::node_options_of(options),
+          std::make_unique<cluster::socket_platform>(*this, cluster::node_options_of(options),
                                                      net::look_up_name, false))) {}
 
 clustered_actor_system::clustered_actor_system(const client_options& options,
