@@ -541,6 +541,7 @@ unit_tests = {
     'wire/detail/special_values.cpp',
     'wire/probing.cpp',
     'wire/json.cpp',
+    'wire/lock_json.cpp',
     'wire/lock_names.cpp',
     'wire/detail/enum_functions.cpp',
     'wire/enum_bytes.cpp',
@@ -719,6 +720,7 @@ compiled_alone = [
   'wire/field_plan.cpp',
   'wire/guesses.cpp',
   'wire/json.cpp',
+  'wire/lock_json.cpp',
   'wire/lock_names.cpp',
   'wire/lock_traits.cpp',
   'wire/maker.cpp',
@@ -1008,6 +1010,25 @@ if not sanitized
         override_options: unoptimized,
       ),
     ],
+    suite: 'processes',
+    priority: 1,  # it mostly waits
+    timeout: 600,
+  )
+  locked_releases = []
+  foreach number : ['1', '2']
+    locked_releases += executable(
+      'schema_lock_node_' + number,
+      'wire/schema_lock_node.cpp',
+      cpp_args: [casty_warnings, '-DCASTY_TESTED_RELEASE=' + number],
+      include_directories: include_directories('.'),
+      dependencies: [casty_http_dep, casty_ddata_dep],
+      override_options: unoptimized,
+    )
+  endforeach
+  test(
+    'table_of_changes',
+    python,
+    args: [files('wire/schema_lock_processes.py'), casty_tool, locked_releases],
     suite: 'processes',
     priority: 1,  # it mostly waits
     timeout: 600,
