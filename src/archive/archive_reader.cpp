@@ -10,6 +10,7 @@
 #include "persistence/numbers.hpp"
 #include "persistence/page_budget.hpp"
 #include "persistence/sqlite/file_check.hpp"
+#include "persistence/sqlite/file_contents.hpp"
 #include "persistence/sqlite/log_mark.hpp"
 #include "persistence/sqlite/plain_tables.hpp"
 #include "persistence/sqlite/stream_catalog.hpp"
@@ -34,6 +35,9 @@ archive_reader::archive_reader(const std::string& path)
           "SELECT sequence, type, bytes FROM snapshots WHERE entity = (SELECT id FROM entities "
           "WHERE name = ?) ORDER BY sequence DESC LIMIT 1")),
       time_sql_(sqlite::has_time_column(file_) ? "stored.committed_at" : "NULL") {
+  if (sqlite::stream_catalog::exists_in(file_)) {
+    find_copies();
+  }
   bool is_archive = false;
   sqlite::statement types = file_.prepare("SELECT id, name, version, description FROM types");
   for (sqlite::execution row = types.bind(); row.step();) {
@@ -74,11 +78,23 @@ sqlite::database& archive_reader::checked_file() {
   fail_if(file_.is_log_damaged(), "its write-ahead log is damaged");
   fail_if(sqlite::log_mark::is_log_lost(file_),
           "its write-ahead log is missing; put the -wal file beside it");
-  reject_if(sqlite::stream_catalog::exists_in(file_),
+  return file_;
+}
+
+void archive_reader::find_copies() {
+  const streams::journal_contents contents = sqlite::contents_of(file_);
+  if (!contents.damage.empty()) {
+    fail("it is damaged: " + contents.damage);
+  }
+  reject_if(!contents.has_plain_events,
             path() +
                 ": it has one node's copies of replicated data, which may be outdated; "
                 "start the nodes with their files, and run casty cluster export");
-  return file_;
+  for (const auto& each : contents.replicated) {
+    if (each.has_entities) {
+      copied_types_.push_back(each.name);
+    }
+  }
 }
 
 void archive_reader::read_manifest() {

@@ -47,6 +47,10 @@ class archive_reader {
   [[nodiscard]] const manifest* content() const noexcept {
     return manifest_ ? &*manifest_ : nullptr;
   }
+  /// The replicated types that have entities in a journal. The reader does not return these.
+  [[nodiscard]] const std::vector<std::string>& copied_types() const noexcept {
+    return copied_types_;
+  }
 
   /// Checks the next few megabytes. False when the whole file is checked.
   ///
@@ -79,6 +83,7 @@ class archive_reader {
   [[noreturn]] void fail(const std::string& reason) const;
   void fail_if(bool is_wrong, const char* reason) const;
   void read_manifest();
+  void find_copies();
   [[nodiscard]] const stored_type& type_at(std::int64_t id) const;
   void note_size(std::string_view entity, std::size_t bytes);
   void note_deliveries(const event_row& event);
@@ -88,6 +93,7 @@ class archive_reader {
   std::string time_sql_;  // the column of the table `stored`, or NULL for an earlier release
   std::map<std::int64_t, stored_type> types_;
   std::optional<manifest> manifest_;
+  std::vector<std::string> copied_types_;
 
   archive_digests digests_;
   std::set<std::string> oversized_;

@@ -162,6 +162,16 @@ const storage_layout* import_routes::target_of(const storage_layout& former) con
 }
 
 void import_routes::add_file(archive_reader& file) {
+  for (const std::string& type : file.copied_types()) {
+    const std::string name = "casty.copies/" + type;
+    if (std::ranges::count(options_->skip_names, name) == 0) {
+      refuse_import(file.path() +
+                    ": it has one node's copies of replicated data, which may be outdated; start "
+                    "the nodes with their files, and run casty cluster export; to import only its "
+                    "other events, use --skip-names " +
+                    name);
+    }
+  }
   const std::size_t first = sources_.size();
   if (const manifest* const content = file.content()) {
     if (content->system != system_ && new_name(content->system) != system_) {

@@ -323,9 +323,8 @@ example:
     help_text{"cluster claim",
               R"(usage: casty cluster claim TYPE [--yes] [--node HOST:PORT] [--json]
 
-A journal belongs to the cluster that came to it last. If that cluster is gone, this command
-gives the journal of a type of entities back to the cluster of the node. Use it when
-`casty cluster shards` reports that another cluster has taken over the journal.
+Gives the journal of a type of entities to the cluster of the node. Use it when
+`casty cluster shards` reports that another cluster uses the journal, or has taken it over.
 
 If the other cluster still runs, its entities stop working.
 

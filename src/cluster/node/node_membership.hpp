@@ -68,7 +68,10 @@ class node_membership final : private membership_host, private remote::cluster_m
   [[nodiscard]] admin& administration() noexcept { return admin_; }
 
   [[nodiscard]] client_service& clients() noexcept { return clients_; }
-  void program_started() { copies_.started(); }
+  void program_started() {
+    shards_.program_started();
+    copies_.started();
+  }
   /// This node terminates, since that time.
   void leave(duration since) {
     is_terminating_ = true;

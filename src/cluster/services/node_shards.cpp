@@ -314,7 +314,9 @@ void node_shards::report_obstacles() {
                            : has_lapsed_ ? "this node has no contact with the leader"
                                          : copies_.obstacle_of(name);
     if (obstacle.empty()) {
-      obstacle = type.table_obstacle.empty() ? journals_.problem_of(name) : type.table_obstacle;
+      const std::string problem = journals_.problem_of(name);
+      obstacle = type.table_obstacle;
+      obstacle.append(obstacle.empty() || problem.empty() ? "" : "; ").append(problem);
     } else if ((self_ == 0 || has_lapsed_) && !store_failure_.empty()) {
       obstacle += ", and cannot use the store of the agreed log: " + store_failure_;
     }

@@ -134,6 +134,10 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   void store_changed(const std::string& failure);
   /// See `shard_observer::flush`.
   void flush(const std::shared_ptr<void>& hold);
+  /// See `clustered_actor_system::started`.
+  void program_started() {
+    unused_.program_started([this](const std::string& type) { return types_.contains(type); });
+  }
 
   // cluster_service
   void state_changed(const cluster_state& state, member_id self) override;
