@@ -386,6 +386,7 @@ unit_tests = {
   'archive': [
     'archive/erasure.cpp',
     'archive/exporter.cpp',
+    'archive/import_writer_times.cpp',
     'archive/importer.cpp',
     'archive/archive_reader.cpp',
     'archive/listing.cpp',
@@ -519,6 +520,7 @@ unit_tests = {
     'persistence/event_sourcing_spelling.cpp',
     'persistence/event_sourcing_state_schema.cpp',
     'persistence/event_sourcing_waiting.cpp',
+    'persistence/commit_times.cpp',
     'persistence/projection.cpp',
   ],
   'wire': [

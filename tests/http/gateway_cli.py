@@ -345,7 +345,7 @@ class Showing(Case):
 
         wait_until("the reason is shown", lambda: "failure: the mail server is down" in shown())
         self.assertIn('state   gateway_test::Balance  {"cents":4711}', shown())
-        event = '1  gateway_test::Booked  {"cents":4711,"speed":"express"}\n'
+        event = '1  gateway_test::Booked  {"cents":4711,"speed":"express"}  2'  # the year
         self.assertIn(event, shown())
         self.assertIn(r'gateway_test::Mail  {"text":"\\x1B[2J\\u202E"}', shown())
         for name in ["alice", "accounts/alice"]:
@@ -364,7 +364,7 @@ class Showing(Case):
         api.process.wait()
         for file in ["events.db", "archive"]:
             events = run(CASTY, "journal", "events", "alice", "--file", self.folder / file)
-            self.assertIn("1  gateway_test::Booked  [4711,2]\n", events)
+            self.assertRegex(events, r"1  gateway_test::Booked  \[4711,2\]  [-\d]{10}T[:\d]{8}Z\n")
 
     if POSTGRES:
 

@@ -142,6 +142,21 @@ if has_postgres_server
     timeout: 3600,  # the first run builds release 0.3
   )
   test(
+    'commit_times',
+    python,
+    args: [
+      files('commit_times.py'),
+      casty_tool,
+      moving_node,
+      fs.parent(postgres_tools.full_path()),
+      find_program('meson').full_path(),
+      cpp.cmd_array(),
+    ],
+    suite: 'previous',
+    is_parallel: false,
+    timeout: 3600,  # the first run builds release 0.5
+  )
+  test(
     'switching_form',
     python,
     args: [

@@ -156,7 +156,8 @@ For the events of all entities of a sharded type, use casty dump TYPE --events.
   --json          print one JSON object on each line
 
 Events are decoded by their stored schemas. An event with a struct that has its own
-serialization functions appears as hexadecimal bytes.
+serialization functions appears as hexadecimal bytes. Each line ends with the time of the
+commit in UTC, if it is known.
 
 events also reads the sharded types of a running cluster, without starting the entity;
 --journal TYPE chooses one. The other commands read replicated types only with --file.

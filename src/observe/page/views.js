@@ -226,8 +226,9 @@ async function entityData(get, type, id) {
     const rows = reply.page.entities;
     const { records, state, events } = rows.at(-1);
     if (!records) return soft("It has never stored anything.");
-    return table(["Item", "Value"], [["state", valueText(state)], ...events.map((each) => [`event ${each.sequence}`, valueText(each.event)]),
-      ...rows.filter((each) => each.item).map((each) => [`${each.item} (${stateOf(each)})`, valueText(each.content)])].map((row) => row.map(mono)));
+    return table(["Item", "Value", "Committed"], [["state", valueText(state), ""],
+      ...events.map((each) => [`event ${each.sequence}`, valueText(each.event), each.time ?? ""]),
+      ...rows.filter((each) => each.item).map((each) => [`${each.item} (${stateOf(each)})`, valueText(each.content), ""])].map((row) => row.map(mono)));
   } catch (failed) {
     return failed.status ? soft(failed.message) : Promise.reject(failed);
   }

@@ -5,6 +5,8 @@
 #include <deque>
 #include <utility>
 
+#include "persistence/commit_times.hpp"
+
 namespace casty::detail {
 
 namespace {
@@ -62,6 +64,7 @@ task<void> entity_view::add_state_and_events(entity_state& state, work_listing& 
   for (const auto& [sequence, each] : events) {
     to.events.push_back(shown(each.type.label(), each.bytes));
     to.events.back().sequence = sequence;
+    to.event_times.push_back(seconds_of(each.time));
   }
 }
 

@@ -173,7 +173,8 @@ std::optional<found_item> list_items(const message_records& records, const std::
 }
 
 call_result result_with(const work_listing& listing) {
-  return {.reason = store_message(listing).bytes};
+  return {.reason = listing.event_times.empty() ? store_message(untimed_listing::of(listing)).bytes
+                                                : store_message(listing).bytes};
 }
 
 }  // namespace
@@ -191,6 +192,9 @@ task<void> carry_out_order(entity_state& state, command_batch& batch, const open
   if (order.action == "show") {
     auto reading = view.emplace(order.item == "all").add_state_and_events(state, listing);
     co_await reading;
+    if (order.item != show_with_times) {
+      listing.event_times.clear();
+    }
   }
   std::optional<found_item> named = list_items(messages.records(), order.item, view, listing);
   if (order.action == "list" || view) {

@@ -57,6 +57,9 @@ void end_order(const work_order& order, const result<detail::call_result>& reply
 future<detail::call_result> post_order(detail::system_services* system,
                                        const detail::actor_handle& shard, const std::string& id,
                                        detail::operator_task order) {
+  if (order.action == "show" && order.item.empty()) {
+    order.item = detail::show_with_times;
+  }
   detail::ask_state* const block = detail::open_ask_for<detail::call_result>(system);
   auto asked = detail::ask_access::make<future<detail::call_result>>(block);
   sharding::send_task(

@@ -56,6 +56,7 @@ TEST_CASE(
       const std::string shown = support::work_order(c, "tills", "a", "show", "");
       CHECK(has(shown, R"("fields":{"cents":30,"entries":[{"is":"booked","id":1,)"));
       CHECK(has(shown, R"("fields":{"is":"booked","id":11,)"));
+      CHECK(has(shown, R"("time":"2026-01-01T00:0)"));
       CHECK(!has(shown, R"("fields":{"is":"booked","id":10,)"));
       c.run_for(10s);
       CHECK(support::work_order(c, "tills", "a", "show", "")
