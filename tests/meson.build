@@ -373,6 +373,9 @@ unit_tests = {
     'persistence/entity.cpp',
     'persistence/detail/entity_handlers.cpp',
     'persistence/messages/entity_view.cpp',
+    'persistence/messages/data_orders.cpp',
+    'archive/dump.cpp',
+    'archive/dump_lines.cpp',
     'runtime/scheduler/network_worker.cpp',
     'sharding/hosting.cpp',
     'sharding/detail/hosted_ask.cpp',
@@ -686,6 +689,7 @@ suite_support = {
 # These tests cannot be in a namespace of tools/unity.py: they specialize templates, replace
 # functions of the C library, depend on the full names of their types, or repeat a name of support/.
 compiled_alone = [
+  'archive/dump_lines.cpp',
   'ddata/topic.cpp',
   'examples/on_test_system.cpp',
   'meta/type_name.cpp',
@@ -1001,6 +1005,30 @@ if not sanitized
 endif
 
 if not sanitized
+  dump_cli = [
+    files('archive/dump_cli.py'),
+    casty_tool,
+    executable(
+      'dump_node',
+      'archive/dump_node.cpp',
+      cpp_args: casty_warnings,
+      dependencies: casty_http_dep,
+      override_options: unoptimized,
+    ),
+  ]
+  test('dump_cli', python, args: [dump_cli, '20000'], suite: 'processes', timeout: 900)
+  if libpq.found() and postgres_tools.found()
+    test(
+      'dump_cli postgres',
+      python,
+      args: [
+        files('support/postgres_server.py'), fs.parent(postgres_tools.full_path()),
+        python.full_path(), dump_cli, '3000',
+      ],
+      suite: 'processes',
+      timeout: 900,
+    )
+  endif
   test(
     'outside_calls_processes',
     python,

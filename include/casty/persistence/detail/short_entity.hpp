@@ -80,6 +80,7 @@ class short_entity final
                                       : handler_form::hosted_read;
     command_handler made{&decide<Message>, nullptr, true, form, nullptr, meta::type_name<Message>};
     if constexpr (wire::detail::replied_by_entity<Message, result_for<Message>>) {
+      made.has_verdict = is_verdict<reply_of<Message>>;
       made.ask_of = [](const void* message) {
         return reply_access::ask_of(
             wire::detail::reply_member(*static_cast<const Message*>(message)));
