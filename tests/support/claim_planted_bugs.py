@@ -22,9 +22,9 @@ BUGS = {
     ],
     "an offset replaces a higher one": [
         (
-            "  auto saving = write(position, marker, 1);\n",
-            "  if (BUG) { auto deleting = write(0, 0, 0); (void)co_await deleting; }\n"
-            "  auto saving = write(position, marker, 1);\n",
+            "  auto saving = write(handled, 1);\n",
+            "  if (BUG) { auto deleting = write({}, 0); (void)co_await deleting; }\n"
+            "  auto saving = write(handled, 1);\n",
         ),
     ],
     "a projection runs without a lease": [
