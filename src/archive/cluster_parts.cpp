@@ -26,6 +26,14 @@ void add_missing(std::vector<std::string>& to, const std::vector<std::string>& f
   }
 }
 
+part_reply lack_of_hosts(const std::string& type, const cluster::unused_types& unused) {
+  std::string text = "no member runs '" + type + "'; start one, or use --skip";
+  if (const auto found = unused.listed.find(type); found != unused.listed.end()) {
+    text += "; it is not dormant, because " + cluster::reasons_text(found->second.possible_hosts);
+  }
+  return unavailable_part(std::move(text));
+}
+
 void take_status(cluster_parts::known_part& known, const part_values& reply) {
   known.status = {};
   known.sequence = 0;
@@ -46,14 +54,14 @@ task<void> cluster_parts::describe(std::function<bool(const std::string&)> is_wa
     part_reply failed;
     std::vector<part_call> calls;
     for (const auto& [type, placed] : client_->places()) {
-      if (!is_wanted(type)) {
+      if (!is_wanted(type) || client_->unused().is_dormant(type)) {
         continue;
       }
       for (const std::string& host : placed.hosts) {
         calls.push_back({.type = type, .host = host, .operation = part_operation::describe});
       }
       if (placed.hosts.empty()) {
-        failed = unavailable_part("no member runs '" + type + "'; start one, or use --skip");
+        failed = lack_of_hosts(type, client_->unused());
         if (client_->now() - began >= hosts_timeout) {
           throw error(errc::unavailable, failed.detail);
         }

@@ -30,7 +30,8 @@ class cluster_parts {
 
   /// Asks all hosts for their types. A type without storage has no parts.
   ///
-  /// @param is_wanted  Chooses the types. The function waits until each one has a host.
+  /// @param is_wanted  Chooses the types. The function waits until each one has a host, or is
+  ///                   dormant. It leaves dormant types out.
   [[nodiscard]] task<void> describe(std::function<bool(const std::string& type)> is_wanted);
   [[nodiscard]] const std::map<std::string, type_description>& types() const noexcept {
     return types_;

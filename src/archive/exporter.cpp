@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <exception>
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <optional>
 #include <system_error>
 
+#include "archive/dormant_data.hpp"
 #include "archive/projection_probe.hpp"
 #include "core/reject_if.hpp"
 
@@ -71,7 +73,8 @@ void exporter::check_types() {
       problems.insert("'" + type + "' has entities or remember_in outside of its journal object");
     }
     for (const std::string& stored : each.replicated_types) {
-      if (!parts_.types().contains(stored) && !is_skipped(stored)) {
+      if (!parts_.types().contains(stored) && !is_skipped(stored) &&
+          !dormant_data(*client_, stored).state().is_dormant()) {
         problems.insert("a file has data of '" + stored + "', which no member has spawned");
       }
     }
@@ -102,6 +105,43 @@ void exporter::check_types() {
     note_omission(
         "Files of the nodes also have events of local actors, which are not in the archive.");
   }
+}
+
+// The files come first: a new cluster does not list their types, and a file may miss a drop.
+task<void> exporter::check_dormant_types() {
+  std::set<std::string> seen(options_.skip.begin(), options_.skip.end());
+  for (const auto& [type, each] : parts_.types()) {
+    for (const std::string& stored : each.replicated_types) {
+      if (!parts_.types().contains(stored) && seen.insert(stored).second) {
+        omit_dormant_type(stored, "files of the nodes have data of it");
+      }
+    }
+  }
+  std::map<std::string, dormant_data> others;  // a retry replaces the survey
+  for (const auto& each : client_->unused().listed) {
+    if (!seen.contains(each.first)) {
+      others.try_emplace(each.first, *client_, each.first);
+    }
+  }
+  for (const auto& each : others) {
+    options_.on_progress({"preparing the shards"});
+    const dormant_coverage coverage = co_await each.second.coverage_by(&parts_);
+    if (!coverage.omission.empty()) {
+      omit_dormant_type(each.first, coverage.omission);
+    } else if (coverage.included) {
+      manifest_.types.push_back(*coverage.included);
+      summary_.notes.push_back("The archive includes the dormant type '" + each.first +
+                               "', which shares a journal with exported types.");
+    }
+  }
+}
+
+void exporter::omit_dormant_type(const std::string& type, const std::string& reason) {
+  const std::string text = "the dormant type '" + type + "': " + reason +
+                           "; host it again, accept that with --skip " + type +
+                           ", or remove it with: casty cluster drop " + type;
+  reject_if(options_.is_final, "a final export would lack " + text);
+  note_omission("The archive lacks " + text);
 }
 
 void exporter::begin_in(std::size_t part, part_status& status) {
@@ -155,6 +195,7 @@ task<archive_summary> exporter::run(std::string path, std::function<bool()> is_c
   auto updating = parts_.describe(is_wanted);  // the owners have read their status now
   co_await updating;
   check_types();
+  co_await check_dormant_types();
   co_await drop_data_history();
   self_ = client_->services().journals.self();
   if (options_.is_final) {

@@ -31,6 +31,8 @@ class exporter {
   void note_omission(std::string note);
   [[nodiscard]] task<void> drop_data_history();
   void check_types();
+  [[nodiscard]] task<void> check_dormant_types();
+  void omit_dormant_type(const std::string& type, const std::string& reason);
   void begin_in(std::size_t part, part_status& status);
   [[nodiscard]] task<void> drain_projections();
   /// Also reads the last status of each part.

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <optional>
 
+#include "cluster/state/shard_ranges.hpp"
 #include "core/reject_if.hpp"
 #include "persistence/messages/message_format.hpp"
 #include "sharding/list_dealer.hpp"
@@ -90,7 +91,31 @@ bool import_plan::continue_routing() {
     least.mapped().rows.pop_front();
     enqueue(std::move(least.mapped()));
   }
+  if (cursors_.empty()) {
+    note_empty_shards();
+  }
   return !cursors_.empty();
+}
+
+// Journal files do not list each other, but a pinned file that is missing leaves its shards empty.
+void import_plan::note_empty_shards() {
+  for (const auto& [type, entities] : plain_entities_) {
+    std::vector<std::uint32_t> empty;
+    std::uint64_t sum = 0;
+    for (std::uint32_t shard = 0; shard < entities.size(); ++shard) {
+      sum += entities[shard];
+      if (entities[shard] == 0) {
+        empty.push_back(shard);
+      }
+    }
+    if (!empty.empty()) {
+      notes_.insert("No file has an entity of these shards of '" + type +
+                    "': " + cluster::ranges_text(empty) + ". The other shards have " +
+                    std::to_string(sum) +
+                    " in all. If the file of a node is missing, import all files again, into "
+                    "empty journals.");
+    }
+  }
 }
 
 void import_plan::take(const import_source& source, const entity_row& row) {
@@ -148,6 +173,11 @@ void import_plan::take_copied(const import_source& source, const entity_row& row
   }
   std::string& characters = id_characters_[route.type->type];
   const std::string_view id = route.type->id_in(last_name_).value_or("");
+  if (source.file->content() == nullptr && !id.empty()) {
+    const std::uint32_t num_shards = route.type->num_shards;
+    ++plain_entities_.try_emplace(route.type->type, num_shards)
+          .first->second[detail::shard_number(id, num_shards)];
+  }
   for (const char each : id) {
     if (characters.find(each) == std::string::npos) {
       characters += each;

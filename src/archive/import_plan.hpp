@@ -60,6 +60,7 @@ class import_plan {
     const archive_reader* file = nullptr;  // of these shards
   };
 
+  void note_empty_shards();
   void enqueue(cursor&& next);
   void take(const import_source& source, const entity_row& row);
   void take_copied(const import_source& source, const entity_row& row, const import_route& route);
@@ -75,6 +76,7 @@ class import_plan {
   std::set<std::string> gapped_;
   std::set<std::string> notes_;
   std::map<std::string, std::string> id_characters_;
+  std::map<std::string, std::vector<std::uint64_t>> plain_entities_;  // by type and shard
   std::map<std::string, gathered_type> gathered_;
   std::vector<std::pair<std::size_t, cluster::converted_data::entity>> converted_;
   std::uint64_t epoch_ = 0;

@@ -161,6 +161,24 @@ const storage_layout* import_routes::target_of(const storage_layout& former) con
   return &target;
 }
 
+// If this cluster lacks such a type too, its entities move like those of no type.
+void import_routes::add_dormant_types(const manifest& content, std::size_t first_source) {
+  for (const storage_layout& former : content.types) {
+    const auto has_part = [&](const archived_source& source) {
+      return std::ranges::count(source.parts, former.type, &archived_part::type) != 0;
+    };
+    if (former.parts != 1 || std::ranges::any_of(content.sources, has_part) ||
+        (!is_skipped(former.type) && !target_->types().contains(new_name(former.type)))) {
+      continue;
+    }
+    for (std::size_t at = first_source; at < sources_.size(); ++at) {
+      if (!sources_[at].is_stream()) {
+        sources_[at].parts.push_back({&former, 0, target_of(former)});
+      }
+    }
+  }
+}
+
 void import_routes::add_file(archive_reader& file) {
   for (const std::string& type : file.copied_types()) {
     const std::string name = "casty.copies/" + type;
@@ -189,6 +207,7 @@ void import_routes::add_file(archive_reader& file) {
         sources_.back().parts.push_back({&*former, each.part, target_of(*former)});
       }
     }
+    add_dormant_types(*content, first);
   } else {
     sources_.push_back({&file, "", {}});
     for (const auto& [type, each] : target_->types()) {
@@ -326,7 +345,8 @@ import_route import_routes::route_untyped(const import_source& source,
   }
   if (found == source.parts.end()) {
     refuse_import("'" + std::string(name) + "' begins with the name_prefix of no type; correct " +
-                  "the prefix, or leave such entities out with --skip-names");
+                  "the prefix, or leave such entities out with --skip-names; a dormant type " +
+                  "also needs --skip");
   }
   return {route_action::copy, found->target, journal_of(*found->target, found->part), true};
 }

@@ -82,6 +82,7 @@ class import_routes {
                                                           const std::string& former) const;
 
  private:
+  void add_dormant_types(const manifest& content, std::size_t first_source);
   [[nodiscard]] const storage_layout* target_of(const storage_layout& former) const;
   [[nodiscard]] std::optional<import_route> route_own(const import_source& source,
                                                       const sharding::own_name& name) const;

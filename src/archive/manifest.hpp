@@ -72,6 +72,7 @@ struct manifest {
 
   std::string system = {};
   std::uint64_t epoch = 0;  // the newest one of the cluster
+  /// A type that no source lists was dormant. The sources that are not streams have its entities.
   std::vector<sharding::storage_layout> types = {};
   std::vector<archived_source> sources = {};
   /// By type: the projections that had handled all events of a final export.

@@ -23,6 +23,7 @@ constexpr duration lookup_timeout = duration::seconds(3);
 struct survey_reply {
   journal_status status = {};
   cluster::placed_types types = {};
+  cluster::unused_types unused = {};
 };
 
 part_reply failure_of_ask(errc failure) {
@@ -60,11 +61,14 @@ task<void> part_client::survey() {
   }
   auto asking =
       sharding::checked_call<survey_reply>(self_, [this](const reply_to<survey_reply>& done) {
-        services_->shards.survey(
-            [done](cluster::placed_types types) { done.tell({.types = std::move(types)}); });
+        services_->shards.survey([done, dormant = services_->dormant](cluster::placed_types types) {
+          done.tell({.types = std::move(types),
+                     .unused = dormant == nullptr ? cluster::unused_types() : dormant->list()});
+        });
       });
   survey_reply reply = co_await asking;
   places_ = std::move(reply.types);
+  unused_ = std::move(reply.unused);
 }
 
 std::string part_client::host_of(const part_call& call) const {
@@ -202,6 +206,9 @@ task<sharding::type_description> part_client::describe(std::string type) {
   co_await survey();
   reject_if(!places_.contains(type) && services_->sessions.view()->self != 0,
             "the cluster has no type '" + type + "'; see: casty cluster shards");
+  if (unused_.is_dormant(type)) {
+    throw error(errc::unavailable, "no member uses '" + type + "' any more; host it to read it");
+  }
   auto refreshing = call({.type = type, .operation = part_operation::refresh});
   (void)co_await refreshing;
   auto asking = call({.type = type, .operation = part_operation::describe});

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/services/dormant_types.hpp"
 #include "core/retry_schedule.hpp"
 #include "runtime/system/own_actors.hpp"
 #include "sharding/storage/part_messages.hpp"
@@ -51,16 +52,18 @@ class part_client {
   explicit part_client(detail::cell* self, duration timeout = part_timeout);
 
   [[nodiscard]] const cluster::node_services& services() const noexcept { return *services_; }
+  [[nodiscard]] detail::cell* self() const noexcept { return self_; }
   [[nodiscard]] duration now() const noexcept;
   void set_timeout(duration timeout) noexcept { timeout_ = timeout; }
   /// Not 0.
   [[nodiscard]] std::uint64_t random_id() const;
 
-  /// Updates `places`.
+  /// Updates `places` and `unused`.
   ///
   /// @throws  With unavailable if a member runs a release that serves no parts.
   [[nodiscard]] task<void> survey();
   [[nodiscard]] const cluster::placed_types& places() const noexcept { return places_; }
+  [[nodiscard]] const cluster::unused_types& unused() const noexcept { return unused_; }
   /// Surveys, and asks a host of the type.
   ///
   /// @throws  With bad_argument if the cluster has no such type.
@@ -97,6 +100,7 @@ class part_client {
   clustered_actor_system* node_;
   const cluster::node_services* services_;
   cluster::placed_types places_;
+  cluster::unused_types unused_;
   std::map<server_key, actor_ref<sharding::part_traffic>> servers_;
 };
 

@@ -9,6 +9,7 @@
 #include "archive/exporter.hpp"
 #include "archive/importer.hpp"
 #include "archive/retirement.hpp"
+#include "archive/type_drop.hpp"
 #include "cluster/services/transfers.hpp"
 #include "core/error_detail.hpp"
 #include "persistence/current_failure.hpp"
@@ -86,6 +87,8 @@ task<behavior<run_transfer>> run(actor_context<run_transfer> ctx, run_transfer r
       summary = co_await running;
     } else if (order.action == import_archive) {
       summary = co_await import_files(&client, order);
+    } else if (order.action == drop) {
+      summary = co_await drop_type(&client, order);
     } else if (order.action == retire) {
       co_await retire_projection(client, order.type, order.projection);
       ctx.log().warning("an operator has retired a projection",
@@ -98,6 +101,8 @@ task<behavior<run_transfer>> run(actor_context<run_transfer> ctx, run_transfer r
   }
   const char* const command = order.action == resume           ? "resume"
                               : order.action == retire         ? "retire"
+                              : order.only_plans               ? "plan-drop"
+                              : order.action == drop           ? "drop"
                               : order.action == export_archive ? "export"
                                                                : "import";
   if (status.failed()) {

@@ -16,6 +16,10 @@ struct list_details {
   std::uint64_t probes = 0;
 };
 
+host_list hosts_in(const streams::store_list& list) {
+  return cluster::record_value<list_details>(&list.details).hosts;
+}
+
 list_keeper::list_keeper(stream_context& context, cluster::copy_directory& directory,
                          const chosen_options& options) noexcept
     : context_(&context),
@@ -112,7 +116,7 @@ void list_keeper::write(streams::store_list list) {
 }
 
 void list_keeper::written(const streams::store_list& list) {
-  record_.list = cluster::record_value<list_details>(&list.details).hosts;
+  record_.list = hosts_in(list);
   publish();
 }
 

@@ -12,6 +12,9 @@
 
 namespace casty::replication {
 
+/// The hosts that a store keeps with its list.
+[[nodiscard]] host_list hosts_in(const streams::store_list& list);
+
 class list_keeper {
  public:
   list_keeper(stream_context& context, cluster::copy_directory& directory,

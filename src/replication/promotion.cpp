@@ -375,6 +375,11 @@ promotion_step promotion::decide_without_set() {
   if (context_->view->shards[stream_.shard].copies.lost_at != 0) {
     return continue_with(best_of(copies, rank_of_remains));
   }
+  if (has(list.stores, cluster::unfinished_drop)) {
+    return wait_for_operator(
+        "an interrupted drop has erased some or all copies; stop hosting the type, and repeat "
+        "casty cluster drop");
+  }
   if (std::optional<promotion_step> step = wait_for_answers(list.version != 0)) {
     return *step;
   }

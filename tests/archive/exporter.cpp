@@ -1,3 +1,4 @@
+#include <sys/fsuid.h>
 #include <sys/resource.h>
 
 #include <csignal>
@@ -129,6 +130,22 @@ TEST_CASE("archive/exporter: an export keeps an existing file, and the level of 
   });
 }
 
+TEST_CASE("archive/exporter: an export succeeds in a folder that the node may not list") {
+  with_bank({}, [](const bank& source) {
+    const support::folder files;
+    const std::string folder = files.file("");
+    std::filesystem::permissions(folder, std::filesystem::perms{0333});
+    const auto user = static_cast<uid_t>(::setfsuid(65534));  // root may list any folder
+
+    const std::string failure = failure_of(source.node().export_archive(files.file("a")));
+    (void)::setfsuid(user);
+    std::filesystem::permissions(folder, std::filesystem::perms::owner_all);
+
+    CHECK(failure == "");
+    CHECK(std::filesystem::exists(files.file("a")));
+  });
+}
+
 TEST_CASE("archive/exporter: a type whose events an export cannot reach must be skipped") {
   const auto add_types = [](casty::simulation::node& node, const casty::journal& journal) {
     const auto factory = [other = node.shared_journal("other")](const std::string& id) {
@@ -149,17 +166,17 @@ TEST_CASE("archive/exporter: a type whose events an export cannot reach must be 
   });
 }
 
-TEST_CASE("archive/exporter: a type that no member runs any more is named after 10 s") {
+TEST_CASE("archive/exporter: a type whose only host has failed is named after 10 s") {
   const auto add_type = [](casty::simulation::node& node, const casty::journal& journal) {
-    if (node.starts() == 1) {
+    if (node.number() == 0) {
       (void)node.system().spawn(behaviors::singleton([journal] { return account("old", journal); }),
                                 "old");
     }
   };
   with_bank({.seed = 2, .add_actors = add_type}, [](const bank& source) {
     const support::folder files;
-    source.restart();
-    source.c.run_for(20s);
+    source.c[0].kill();
+    source.c.run_for(30s);
     const casty::duration began = source.c.now();
 
     CHECK(has(failure_of(source.node().export_archive(files.file("a"))), "no member runs 'old'"));

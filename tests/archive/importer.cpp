@@ -346,6 +346,29 @@ TEST_CASE("archive/importer: a plain journal with the lists of another cluster n
   });
 }
 
+TEST_CASE("archive/importer: a note names the shards of a pinned file that is missing") {
+  const support::folder files;
+  std::vector<std::string> paths{files.file("0"), files.file("1")};
+  {
+    casty::actor_system system({.workers = 1});
+    const std::vector journals{casty::sqlite_journal(paths[0]), casty::sqlite_journal(paths[1])};
+    for (unsigned number = 0; number < account_count; ++number) {
+      const std::string id = std::to_string(number);
+      const casty::journal& journal = journals[casty::detail::shard_number(id, 4) % 2];
+      (void)system.ask<Book>(system.spawn(account("bank/" + id, journal)), 5U).within(60s).get();
+    }
+  }
+  const bank_plan plan{.num_shards = 4, .awaits_import = true, .has_data = false};
+
+  with_bank(plan, [&](const bank& target) {
+    CHECK(target.node().import_archive(paths).get().notes.empty());
+  });
+  paths.pop_back();
+  with_bank(plan, [&](const bank& target) {
+    CHECK(has(target.node().import_archive(paths).get().notes.at(0), "of 'accounts': 1,3."));
+  });
+}
+
 TEST_CASE("archive/importer: a journal that a killed program has left is read with its log") {
   const support::folder files;
   {

@@ -104,7 +104,7 @@ std::string list_text(const json::object& status, const char* list, row heading,
   std::vector<row> rows{std::move(heading)};
   for (const json::value& type : status.at("shards").as_array()) {
     const json::object* const copies = copies_in(type);
-    if (copies == nullptr || !copies->contains(list)) {
+    if (copies == nullptr || !copies->contains(list) || is_dormant(type.as_object())) {
       continue;
     }
     std::string name = text_at(type, "type");
@@ -117,6 +117,10 @@ std::string list_text(const json::object& status, const char* list, row heading,
 }
 
 }  // namespace
+
+bool is_dormant(const json::object& type) {
+  return type.contains("is_dormant") && type.at("is_dormant").as_bool();  // since release 0.6
+}
 
 std::string copies_text(const json::object& status) {
   return list_text(status, "stores", {"STORE", "ADDRESS", "ZONE", "KIND", "STATUS", "COPIES"},

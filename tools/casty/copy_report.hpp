@@ -9,6 +9,9 @@
 
 namespace tool {
 
+/// @param type  An element of `shards` in a status.
+[[nodiscard]] bool is_dormant(const boost::json::object& type);
+
 /// Tables of the stores, the in-sync sets, the copies that lag, and the shards that wait. Empty if
 /// no type is replicated.
 [[nodiscard]] std::string copies_text(const boost::json::object& status);

@@ -88,7 +88,7 @@ void add_rows(std::vector<row>& rows, const json::object& type) {
   }
   if (const json::value& free = type.at("without_owner");
       json::value_to<std::uint64_t>(free) != 0) {
-    add("no owner", free, "-", text(type, "without_owner_numbers"));
+    add(is_dormant(type) ? "dormant" : "no owner", free, "-", text(type, "without_owner_numbers"));
   }
 }
 

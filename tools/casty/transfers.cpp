@@ -90,10 +90,24 @@ std::string progress_text(const json::value& transfer) {
   return text.empty() ? text : text + '\n';
 }
 
+std::string note_lines(const json::value& transfer, const std::string& label) {
+  std::string text;
+  for (const json::value& each : transfer.at("notes").as_array()) {
+    text += label + json::value_to<std::string>(each) + '\n';
+  }
+  return text;
+}
+
 std::string summary_text(const json::value& transfer) {
   const std::string name = text_at(transfer, "command");
   if (name == "resume") {
     return "No export keeps the shards closed any more.\n";
+  }
+  if (name == "plan-drop") {
+    return "Nothing was changed.\n";
+  }
+  if (name == "drop") {
+    return "The type is dropped.\n" + note_lines(transfer, "NOTE ");
   }
   if (name == "retire") {
     return "Where the projection is behind, it holds no deletion back until it has caught up.\n";
@@ -105,10 +119,7 @@ std::string summary_text(const json::value& transfer) {
     const double pause_ms = std::ceil(transfer.at("pause_seconds").to_number<double>() * 1000);
     text += "longest pause of writes: " + std::to_string(std::lround(pause_ms)) + " ms\n";
   }
-  for (const json::value& each : transfer.at("notes").as_array()) {
-    text += "NOTE " + json::value_to<std::string>(each) + '\n';
-  }
-  return text;
+  return text + note_lines(transfer, "NOTE ");
 }
 
 std::string advice_after_loss(const arguments& asked) {
@@ -163,7 +174,29 @@ std::string transfer_status_text(const json::object& status) {
   return text;
 }
 
+json::value order_drop(const arguments& asked, const std::string& verb) {
+  const node_client node(asked.node, false);
+  const json::object begun =
+      node.send("transfer " + verb + '?' + numbered_parameters("without", asked.excluded) +
+                "type=" + casty::observe::percent_encoded(asked.type));
+  json::value ended = follow_transfer(asked, node, begun.at("transfer"));
+  if (!ended.at("failure").is_null()) {
+    throw std::runtime_error(text_at(ended, "failure"));
+  }
+  return ended;
+}
+
 }  // namespace
+
+std::string plan_drop(const arguments& asked) {
+  return note_lines(order_drop(asked, "plan-drop"), "") + "A drop cannot be undone.";
+}
+
+int run_drop(const arguments& asked) {
+  const json::value ended = order_drop(asked, "drop");
+  print(asked.is_json ? json::serialize(ended) + '\n' : summary_text(ended));
+  return exit_done;
+}
 
 int run_transfer(const arguments& asked) {
   (void)order_of(asked, {});  // finds wrong options before it looks for a node

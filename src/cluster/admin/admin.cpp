@@ -166,6 +166,7 @@ std::string admin::status(duration now) const {
   noted.findings = copies_.notes();
   if (is_member) {
     add_projections(noted, *core->state(), journals_);
+    add_dormant_types(noted, settings_.unused());
     add_level_limits(noted, *core->state(), core->records());
     add_clocks(noted, *core->state(), core->records());
   }
@@ -228,7 +229,11 @@ std::vector<std::string> admin::describe_shards() const {
   const shard_strategies* const strategies = &shards_.strategies();
   std::map<member_id, std::vector<shard_move>> moves = plan_moves(state, strategies);
   std::vector<std::string> types;
+  const unused_types unused = settings_.unused();
   for (const auto& [name, type] : state.get().shards) {
+    if (unused.is_dropped(name)) {
+      continue;
+    }
     const auto owned_by = [&](member_id owner) {
       return std::to_string(std::ranges::count(type.rows, owner, &shard_row::owner));
     };
@@ -252,6 +257,7 @@ std::vector<std::string> admin::describe_shards() const {
                      {"num_shards", std::to_string(type.rows.size())},
                      {"without_owner", owned_by(0)},
                      {"without_owner_numbers", json_string(shard_ranges(type, 0))},
+                     {"is_dormant", json_bool(unused.is_dormant(name))},
                      {"is_replaced", json_bool(is_replaced)},
                      {"hosts", json_array(hosts)},
                      {"copies", copies_.describe(name)},
@@ -323,7 +329,11 @@ std::vector<admin::obstacle> admin::obstacles(duration now) const {
                                            std::to_string(settings_.required_quorum) +
                                            " members are up (required_quorum)."});
   }
+  const unused_types unused = settings_.unused();
   for (const auto& [name, type] : core->state()->get().shards) {
+    if (unused.is_dormant(name)) {
+      continue;
+    }
     const bool has_free = std::ranges::find(type.rows, 0, &shard_row::owner) != type.rows.end();
     if (has_free && type.hosts.empty()) {
       found.push_back({"missing_hosts", "No member can own the shards of '" + name +

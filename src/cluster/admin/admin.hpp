@@ -33,6 +33,7 @@ class admin {
     std::string cluster = {};  // its name
     std::string address = {};  // of this node
     std::uint32_t required_quorum = 0;
+    std::function<unused_types()> unused = {};
     std::function<bool(const std::string& address)> has_bad_link = {};
     std::function<net::link_problems()> link_problems = {};
   };
@@ -59,6 +60,7 @@ class admin {
   void explain_ending(std::string reason) { last_ending_ = std::move(reason); }
   void message_received(duration now, const std::string& from) { heard_at_[from] = now; }
 
+  [[nodiscard]] const missing_members& missing() const noexcept { return missing_; }
   /// Names the missing voters, if the cluster cannot elect a leader. Otherwise empty.
   [[nodiscard]] std::string missing_majority(duration now) const;
   /// The same, or the failure of the store.

@@ -215,7 +215,7 @@ observe::node_report admin::report(duration now) const {
     add_peers(made, now);
     add_clocks(made, *core->state(), core->records());
     copies_.add_files(made);
-    cluster_report_.add_to(made, *core->state(), copies_.reports());
+    cluster_report_.add_to(made, *core->state(), copies_.reports(), settings_.unused());
     add_projections(made, *core->state(), journals_);
   }
   explain_links(settings_.link_problems(), made.findings);
@@ -235,7 +235,8 @@ std::optional<observe::entity_place> admin::place_of(const std::string& type,
   }
   const std::vector<shard_row>& rows = found->second.rows;
   const member* const owner = core->state()->find(rows[shard].owner);
-  std::string problem = journals_.problem_of(type);
+  std::string problem = settings_.unused().is_dormant(type) ? "no member uses the type any more"
+                                                            : journals_.problem_of(type);
   for (const shard_report& each : copies_.reports().shards_of(type)) {
     if (problem.empty() && each.shard == shard && !each.waits_for.empty()) {
       problem = "its shard waits: " + each.waits_for;

@@ -160,6 +160,20 @@ void add_holds(observe::node_report& report, const std::string& type,
 
 }  // namespace
 
+void add_dormant_types(observe::node_report& report, const unused_types& unused) {
+  std::size_t count = 0;
+  for (const auto& [name, type] : unused.listed) {
+    if (type.is_dormant() && !type.is_dropped) {
+      ++count;
+      std::string text = "'" + name + "' is dormant: no member uses it. Host it again, or remove ";
+      text += "it for good with: casty cluster drop " + name;
+      report.findings.push_back({"dormant_type", std::move(text), false});
+    }
+  }
+  report.metrics.add({"cluster_dormant_types", "Types that no member uses, until their drop."}, {},
+                     count);
+}
+
 void add_projections(observe::node_report& report, const cluster_state& state,
                      const node_journals& journals) {
   for (const auto& [type, table] : state.get().shards) {
@@ -238,14 +252,18 @@ void cluster_report::state_changed(const cluster_state& state) {
 }
 
 void cluster_report::add_to(observe::node_report& report, const cluster_state& state,
-                            const copy_reports& copies) const {
+                            const copy_reports& copies, const unused_types& unused) const {
   add_members(report, state);
+  add_dormant_types(report, unused);
   const client_table& clients = state.get().clients;
   report.metrics.add({"cluster_clients", "Clients that have a session."}, {}, clients.rows.size());
   report.metrics.add({"cluster_client_admissions_total", "Sessions that the cluster has admitted."},
                      {}, clients.admitted);
   std::size_t count = 0;
   for (const auto& [name, type] : state.get().shards) {
+    if (unused.is_dormant(name)) {
+      continue;
+    }
     const metric_labels labels{
         {"entity_type", ++count <= detail::entity_type_labels_max ? name : "other"}};
     const auto unowned =

@@ -9,6 +9,7 @@
 
 #include "cluster/membership/gossip.hpp"
 #include "cluster/services/copy_reports.hpp"
+#include "cluster/services/dormant_types.hpp"
 #include "cluster/services/node_journals.hpp"
 #include "cluster/state/cluster_state.hpp"
 #include "observe/node_source.hpp"
@@ -21,7 +22,7 @@ class cluster_report {
   /// Counts the shards that have got another owner.
   void state_changed(const cluster_state& state);
   void add_to(observe::node_report& report, const cluster_state& state,
-              const copy_reports& copies) const;
+              const copy_reports& copies, const unused_types& unused) const;
 
  private:
   struct seen_owners {
@@ -33,6 +34,8 @@ class cluster_report {
   std::map<std::string, seen_owners> types_;
 };
 
+/// Adds a notice for each dormant type that is not dropped, and their number.
+void add_dormant_types(observe::node_report& report, const unused_types& unused);
 /// Adds the lag of each projection, and the owners that lack it.
 void add_projections(observe::node_report& report, const cluster_state& state,
                      const node_journals& journals);

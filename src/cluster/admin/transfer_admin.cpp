@@ -39,6 +39,11 @@ transfer_order transfer_order_in(const observe::query& asked) {
     order.action = transfer_order::verb::retire;
     order.type = asked.text("type");
     order.projection = asked.text("projection");
+  } else if (asked.path() == "drop" || asked.path() == "plan-drop") {
+    order.action = transfer_order::verb::drop;
+    order.type = asked.text("type");
+    order.excluded = numbered_values(asked, "without");
+    order.only_plans = asked.path() == "plan-drop";
   } else if (asked.path() != "resume") {
     refuse("unknown transfer '" + asked.path() + "' with " + std::to_string(order.paths.size()) +
            " paths");

@@ -1,5 +1,6 @@
 /// @file
-/// Carries out `casty cluster export`, `import`, `resume` and `retire`, and keeps their progress.
+/// Carries out `casty cluster export`, `import`, `resume`, `retire` and `drop`, and keeps their
+/// progress.
 #pragma once
 
 #include <optional>

@@ -92,11 +92,18 @@ node_membership::node_membership(actor_system& system, remote::node& node,
       admin_({.cluster = std::string(system.name()),
               .address = settings.address,
               .required_quorum = settings.first.required_quorum,
+              .unused = std::bind_front(&dormant_types::list, &dormant_),
               .has_bad_link = std::bind_front(&remote::node::has_bad_link, &node),
               .link_problems = std::bind_front(&remote::node::link_problems, &node)},
              seeds_, driver_, journals_, shards_, copy_admin(services_, copies_), data_admin(data_),
              transfer_admin(system, transfers_), listing_admin(system)),
       driver_(with_duties(std::move(settings), shards_.strategies(), clients_), *this) {}
+
+dormant_types::sources node_membership::dormancy_sources() {
+  return {.has_started = [this](member_id id) { return copies_.answers().has_started(id); },
+          .is_spawned_here = [this](const auto& type) { return shards_.find(type) != nullptr; },
+          .missing_members = [this] { return admin_.missing().read(now()); }};
+}
 
 bool node_membership::start() {
   if (is_terminating_) {
@@ -117,6 +124,10 @@ bool node_membership::start() {
   services_.attach(shards_);
   services_.attach(barriers_);
   services_.attach(clients_);
+  services_.attach(dormant_);
+  services_.attach(orders_);
+  services_.attach(imports_);
+  losses_.is_dormant = [this](const std::string& type) { return dormant_.list().is_dormant(type); };
   if (const std::string problem = seeds_.loopback_problem(true); !problem.empty()) {
     system_.log().warning("no cluster can form yet", {{"reason", problem}});
   }

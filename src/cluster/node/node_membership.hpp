@@ -19,12 +19,14 @@
 #include "cluster/driver/seed_names.hpp"
 #include "cluster/node/member_events.hpp"
 #include "cluster/services/cluster_clock.hpp"
+#include "cluster/services/dormant_types.hpp"
 #include "cluster/services/leave_watch.hpp"
 #include "cluster/services/loss_watch.hpp"
 #include "cluster/services/node_barriers.hpp"
 #include "cluster/services/node_copies.hpp"
 #include "cluster/services/node_services.hpp"
 #include "cluster/services/shared_services.hpp"
+#include "cluster/services/storage_orders.hpp"
 #include "consensus/log_volume.hpp"
 #include "remote/node.hpp"
 
@@ -117,6 +119,7 @@ class node_membership final : private membership_host, private remote::cluster_m
   void refs_ended(const std::string& address) override;
   void respelled(const std::string& called, const std::string& advertised) override;
 
+  [[nodiscard]] dormant_types::sources dormancy_sources();
   void check_timing(const cluster_timing& agreed);
   void check_single_seed(const cluster_state& state);
   void log_written();
@@ -157,8 +160,11 @@ class node_membership final : private membership_host, private remote::cluster_m
   node_hosting hosting_;
   node_shards shards_;
   leave_watch leaving_;
-  node_services named_services_{shards_, copies_,    sessions_, journals_,
-                                data_,   transfers_, hosting_};
+  dormant_types dormant_{transport_, services_, dormancy_sources()};
+  storage_orders orders_{system_, transport_, services_};
+  import_watch imports_{transport_, services_};
+  node_services named_services_{shards_,  copies_, sessions_, journals_, data_,    transfers_,
+                                hosting_, nullptr, &dormant_, &orders_,  &imports_};
   client_service clients_;
   seed_names seeds_;
   admin admin_;

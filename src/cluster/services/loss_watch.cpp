@@ -45,6 +45,9 @@ void loss_watch::report_losses(const std::string& name, const replicated_type& t
       lost.push_back(shard);
     }
   }
+  if (!lost.empty() && is_dormant(name)) {
+    return;  // the drop of a type with many shards takes several commands
+  }
   if (!lost.empty()) {
     log_.error(
         "shards have lost their in-sync copies, and continue with the newest copy that is left; "
@@ -87,7 +90,7 @@ void loss_watch::log_absent_stores() {
     if (reason.empty()) {
       continue;
     }
-    if (state->get().leader == host_.self()) {
+    if (state->get().leader == host_.self() && !is_dormant(name)) {
       log_.warning("replicated shards wait for their stores", {{"type", name}, {"reason", reason}});
     }
     timer_ = transport_.after(absence_interval, [this] { log_absent_stores(); });

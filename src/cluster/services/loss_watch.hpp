@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -36,6 +37,9 @@ class loss_watch final : public cluster_service {
 
   void state_changed(const cluster_state& state, member_id self) override;
   void member_ended(const member_ending& ending) override;
+
+  /// Nothing waits for the stores of a dormant type, so their absence is not reported.
+  std::function<bool(const std::string& type)> is_dormant = [](const auto&) { return false; };
 
  private:
   void report_losses(const std::string& name, const replicated_type& type);

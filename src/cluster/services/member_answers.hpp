@@ -60,6 +60,10 @@ class member_answers {
 
   void started();
   [[nodiscard]] bool has_started() const noexcept { return own_.has_started; }
+  /// False until the record of the member has arrived.
+  [[nodiscard]] bool has_started(member_id id) const {
+    return members_.contains(id) && members_.at(id).said.has_started;
+  }
   void publish(const std::string& type, const store_record& own);
   /// Passes an order on to all members.
   void give(operator_order order);

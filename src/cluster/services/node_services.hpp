@@ -3,6 +3,7 @@
 #pragma once
 
 #include "cluster/services/data_objects.hpp"
+#include "cluster/services/import_watch.hpp"
 #include "cluster/services/node_hosting.hpp"
 #include "cluster/services/node_journals.hpp"
 #include "cluster/services/node_sessions.hpp"
@@ -11,6 +12,9 @@
 #include "cluster/services/remote_types.hpp"
 
 namespace casty::cluster {
+
+class dormant_types;
+class storage_orders;
 
 /// The result of `detail::cluster_services_of`. It lasts as long as its node.
 struct node_services {
@@ -22,6 +26,10 @@ struct node_services {
   node_transfers& transfers;
   node_hosting& hosting;
   remote_types* client = nullptr;  // null on a member
+  // Null on a client.
+  dormant_types* dormant = nullptr;
+  storage_orders* orders = nullptr;
+  import_watch* imports = nullptr;
 
   /// @throws  `casty::error` with bad_argument on a client.
   void require_member(std::string_view function) const {
@@ -33,8 +41,11 @@ struct node_services {
   }
 
   /// One member with the option is enough, so that a forgotten key serves no empty entities.
-  [[nodiscard]] bool awaits_import() const noexcept {
+  [[nodiscard]] bool has_import_option() const noexcept {
     return transfers.awaits_import || shards.is_import_awaited();
+  }
+  [[nodiscard]] bool awaits_import() const noexcept {
+    return has_import_option() && (imports == nullptr || !imports->has_finished());
   }
 };
 

@@ -14,6 +14,10 @@
 
 namespace casty::cluster {
 
+/// No store has this id. While a drop erases a type, `store_list::added` of its stores contains it.
+/// The shards wait for each listed store, so no release serves a type that is partly erased.
+inline constexpr store_id unfinished_drop = 2;
+
 /// A bit for each shard.
 using shard_bits = std::vector<std::uint8_t>;
 

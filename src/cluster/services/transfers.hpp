@@ -15,7 +15,7 @@
 namespace casty::cluster {
 
 struct transfer_order {
-  enum class verb : std::uint8_t { export_archive, import_archive, resume, retire };
+  enum class verb : std::uint8_t { export_archive, import_archive, resume, retire, drop };
 
   verb action = verb::resume;
   std::vector<std::string> paths = {};
@@ -24,6 +24,9 @@ struct transfer_order {
   // For `retire`.
   std::string type = {};
   std::string projection = {};
+  // For `drop`, with `type`.
+  std::vector<std::string> excluded = {};  // addresses of nodes that need not take part
+  bool only_plans = false;                 // the notes of the summary describe the effect
 };
 
 using transfer_callback =

@@ -162,6 +162,7 @@ function copyCells(copies, address) {
 }
 
 function shardType(state, status, type) {
+  if (type.is_dormant) return card(type.type, "dormant", soft("No member uses this type."));
   const { copies } = type;
   const addresses = new Set([...type.hosts, ...(copies?.stores ?? [])].map((each) => each.address));
   const rows = [...addresses].sort().map((address) => {

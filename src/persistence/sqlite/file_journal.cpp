@@ -29,7 +29,10 @@ class file_journal::opened_store final : public streams::stream_store {
     source_->writer().put(std::move(done), describe_store{type_, new_id, num_shards_});
   }
   void write(streams::store_write changes, reply_to<journal_status> done) override {
-    if (!has_entities_) {
+    if (is_reset(changes)) {
+      has_entities_ = false;
+      source_->note_reset(type_);
+    } else if (!has_entities_) {
       note(changes);
     }
     source_->writer().put(std::move(done), write_store{type_, std::move(changes)});
@@ -78,6 +81,14 @@ class file_journal::opened_store final : public streams::stream_store {
   }
 
  private:
+  // The last step of a drop. Its erasures only repeat durable ones, so its outcome does not matter.
+  [[nodiscard]] bool is_reset(const streams::store_write& written) const {
+    return written.list && *written.list == streams::store_list() &&
+           std::cmp_equal(std::ranges::count(written.changes, streams::change_kind::erase,
+                                             &streams::stream_change::kind),
+                          num_shards_);
+  }
+
   void note(const streams::store_write& written) {
     streams::journal_contents::replicated_type type{
         .name = type_,
@@ -161,6 +172,15 @@ void file_journal::note_store(const streams::journal_contents::replicated_type& 
   known->has_entities = known->has_entities || type.has_entities;
   known->is_data = known->is_data || type.is_data;
   known->has_peers = known->has_peers || type.has_peers;
+}
+
+void file_journal::note_reset(const std::string& type) {
+  const std::lock_guard lock(mutex_);
+  for (streams::journal_contents::replicated_type& each : contents_.replicated) {
+    if (each.name == type) {
+      each = {.name = type, .num_shards = each.num_shards};
+    }
+  }
 }
 
 std::shared_ptr<streams::stream_store> file_journal::open(std::string_view type,

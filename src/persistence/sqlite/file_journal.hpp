@@ -50,6 +50,7 @@ class file_journal final : public detail::grouped_journal<store>,
   [[nodiscard]] streams::stream_source* source_of_streams() noexcept override { return this; }
   void note_plain_entity(std::string_view entity);
   void note_store(const streams::journal_contents::replicated_type& type);
+  void note_reset(const std::string& type);
 
   streams::store_medium medium_;
   std::mutex mutex_;

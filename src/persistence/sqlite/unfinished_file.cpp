@@ -79,7 +79,11 @@ void unfinished_file::sync() const {
 void unfinished_file::publish() const {
   sync();
   rename_to_unused(path_, final_path_);
-  if (const int code = detail::sync_folder_of(final_path_); code != 0) {
+  int code = detail::sync_folder_of(final_path_);
+  if (code == EACCES) {  // a folder that this user may not list cannot be opened for a sync
+    code = ::syncfs(descriptor_) == 0 ? 0 : errno;
+  }
+  if (code != 0) {
     ::unlink(final_path_.c_str());
     fail_backup(final_path_, code);
   }

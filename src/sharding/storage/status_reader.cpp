@@ -104,6 +104,10 @@ class status_reader {
       }
       loads.pop_front();
     }
+    if (!released_.empty()) {
+      type_->services().imports->add(type_->layout().type,
+                                     {type_->layout().parts, std::exchange(released_, {})});
+    }
     report();
     co_return failure;
   }
@@ -114,6 +118,12 @@ class status_reader {
     auto loading = load_last(self_, *access->store(), entity, std::move(first));
     const event_page page = co_await loading;
     part_status status = page.events.empty() ? part_status() : status_in_event(page.events.back());
+    if (type_->awaits_import() && status.is_released) {
+      cluster::set_shard_bit(released_, access->part());
+    } else if (type_->awaits_import() && !type_->services().awaits_import() &&
+               !status.is_importing) {
+      co_await release(access, &status, page.last);
+    }
     if (!status.is_released && type_->awaits_import()) {
       auto checking =
           reply_of_journal(begin_snapshot_load(self_, *access->store(), detail::loss_mark));
@@ -126,6 +136,20 @@ class status_reader {
       access->set_refusal(std::move(refusal));
     }
     co_return status;
+  }
+
+  // The type was added after the import. The release is stored, because the imported types may be
+  // absent at a later start. If the write fails, the next review tries again.
+  task<void> release(const shard_access* access, part_status* status, std::uint64_t last) {
+    part_status released = *status;
+    released.is_released = true;
+    auto storing = detail::ask_journal<journal_status>(self_, [&](reply_to<journal_status> done) {
+      (*access->store())
+          ->persist(type_->layout().status_entity(access->part()), last, {stored_status(released)},
+                    std::move(done));
+    });
+    const result<journal_status> reply = co_await storing;
+    status->is_released = reply && !reply->failed();
   }
 
   void report() {
@@ -155,6 +179,7 @@ class status_reader {
   std::shared_ptr<type_storage> type_;
   std::vector<status_request> requests_;
   std::string closure_;
+  cluster::shard_bits released_;  // the parts of this round of reads
 };
 
 }  // namespace

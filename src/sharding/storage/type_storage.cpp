@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/services/storage_orders.hpp"
 #include "core/reject_if.hpp"
 #include "persistence/streams/stream_store.hpp"
 #include "runtime/services/system_services.hpp"
@@ -95,6 +96,11 @@ void type_storage::check_prefix() const {
 }
 
 void type_storage::spawn(clustered_actor_system& node, const replication::shard_hooks& hooks) {
+  if (services_->orders != nullptr) {
+    services_->orders->note_spawn(
+        layout_.type, weak_from_this(),
+        journal_ ? detail::journal_access::weak(*journal_) : std::weak_ptr<event_journal>());
+  }
   shards_->spawn(node, hooks);
   reader_ = spawn_status_reader(node, shared_from_this());
   server_ = spawn_part_server(node, shared_from_this());
@@ -110,7 +116,7 @@ void type_storage::stop() const {
 }
 
 type_description type_storage::describe() const {
-  type_description described{layout_, services_->awaits_import(), has_other_journal_,
+  type_description described{layout_, services_->has_import_option(), has_other_journal_,
                              has_stray_descendants_};
   if (streams::stream_source* const file =
           journal_ ? detail::journal_access::streams_of(*journal_) : nullptr) {

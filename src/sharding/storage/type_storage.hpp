@@ -61,8 +61,9 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   [[nodiscard]] type_limits& limits() const noexcept { return *limits_; }
   [[nodiscard]] const storage_layout& layout() const noexcept { return layout_; }
   [[nodiscard]] const cluster::node_services& services() const noexcept { return *services_; }
+  /// Whether a shard opens only with `part_status::is_released`.
   [[nodiscard]] bool awaits_import() const noexcept {
-    return services_->awaits_import() && layout_.is_durable();
+    return services_->has_import_option() && layout_.is_durable();
   }
   /// See prefix_check.hpp.
   [[nodiscard]] bool checks_prefix_in_streams() const noexcept {

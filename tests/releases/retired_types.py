@@ -1,0 +1,188 @@
+#!/usr/bin/env python3
+"""Removes types with the steps of docs/types.md, in files and in PostgreSQL, also with release 0.5.
+
+usage: retired_types.py CASTY RETIRING_NODE FOLDER_OF_POSTGRES MESON COMPILER...
+"""
+
+import os
+import subprocess
+import sys
+import unittest
+
+from moving_service import TIMEOUT, Service, ServiceTest, wait_until
+from release_build import CLUSTER, HERE, Release
+
+sys.path.append(str(HERE.parent / "support"))
+from postgres_server import PostgresServer  # noqa: E402
+
+SCRIPT = HERE.parents[1] / "src/persistence/postgres/drop_type.sql"
+RETIRED = ("coupons", "tills")
+SECRET = "text-of-a-coupon"
+
+
+class Shop(Service):
+    def __init__(self, test, storage="sqlite:bank.db", **options):
+        super().__init__(test, "replicated", **options)
+        self.arguments = ["orders", *RETIRED]
+        for folder in self.folders:
+            with open(folder / "casty.toml", "a") as config:
+                print(f'cluster.storage = "{storage}"', file=config)
+                if storage.startswith("sqlite"):
+                    print("defaults.replication.replicas = 2", file=config)
+
+    def has_started(self):
+        for each in self.processes.values():
+            self.test.assertIsNone(each.poll(), "a node has ended by itself")
+        if self.casty("cluster", "status", status=None).returncode != 0:
+            return False
+        status = self.json("status")
+        return status["is_ready"] and len(status["members"]) == len(self.processes)
+
+    def restart(self, types, program=None):
+        self.stop()
+        self.arguments = types
+        self.start(program)
+
+    def fill(self):
+        for number in range(8):
+            self.ask(f"add orders {number} kept")
+            self.ask(f"add coupons {number} {SECRET}")
+            self.ask(f"remember {number}")
+        wait_until("all events are projected", lambda: self.count("projected") >= 16)
+        return self
+
+    def count(self, command):
+        return sum(int(self.ask(command, node)[0]) for node in self.processes)
+
+    def texts(self, name):
+        return [text for number in range(8) for text in self.ask(f"read {name} {number}")]
+
+    def await_dormancy(self):
+        wait_until(
+            "both types are dormant",
+            lambda: sum(each["is_dormant"] for each in self.json("shards")["shards"]) == 2,
+        )
+
+    def drop(self):
+        for each in RETIRED:
+            self.casty("cluster", "drop", each, "--yes")
+
+
+class Retirement(ServiceTest):
+    earlier = postgres_programs = None
+
+    def postgres(self):
+        server = PostgresServer(self.postgres_programs)
+        self.addCleanup(server.stop)
+        return server
+
+    def check_empty_return(self, shop, program):
+        shop.restart(["orders", *RETIRED], program)
+        self.assertEqual(shop.texts("coupons"), [])
+        self.assertEqual(shop.texts("orders"), ["kept"] * 8)
+        self.assertEqual(shop.ask("add coupons 1 new"), ["new"])
+        wait_until("the new event is projected", lambda: shop.count("projected"))
+        self.assertEqual(shop.count("tills"), 0)
+
+    def check_restore(self, archive, *options):
+        target = Shop(self, awaits_import=True)
+        target.restart(["orders"])
+        target.casty("cluster", "import", archive, *options)
+        self.check_empty_return(target, self.program)
+        target.kill()
+
+    def test_a_drop_in_files_waits_for_the_update_and_allows_a_rollback(self):
+        shop = Shop(self, nodes=3).start(self.earlier).fill()
+        shop.stop()
+        shop.arguments = ["orders"]
+        shop.start_node(2, self.earlier)
+        shop.start(nodes=[0, 1]).await_dormancy()
+        self.assertIn("'coupons'", shop.casty("cluster", "export", "mixed", status=1).stdout)
+        refused = shop.casty("cluster", "drop", "coupons", "--yes", status=1)
+        self.assertIn(f"{shop.addresses[2]} does not reply", refused.stderr)
+        shop.restart(["orders"])
+        shop.await_dormancy()
+        self.assertIn("for good", shop.casty("cluster", "drop", "coupons", status=2).stderr)
+        shop.casty("cluster", "export", "unconfirmed", "--skip", "tills", status=1)
+
+        shop.drop()
+
+        shop.casty("cluster", "export", "next")
+        self.assertNotIn("coupons", shop.casty("top").stdout)
+        files = [each for folder in shop.folders for each in folder.glob("bank.db*")]
+        wait_until(
+            "the bytes are gone",
+            lambda: all(SECRET.encode() not in each.read_bytes() for each in files),
+        )
+        self.check_empty_return(shop, self.earlier)
+        shop.kill()
+        self.check_restore("next")
+
+    def test_a_drop_of_the_last_types_clears_the_lists_of_a_log_store(self):
+        log = {"engine": "postgres", "conninfo": self.postgres().conninfo}
+        shop = Shop(self, log=log).start().fill()
+        shop.restart([])
+        wait_until("nothing waits", lambda: not shop.json("status")["waiting"])
+
+        shop.drop()
+
+        shop.stop()
+        for each in shop.folders[0].glob("bank.db*"):
+            each.unlink()
+        shop.restart(["coupons"])
+        self.assertEqual(shop.texts("coupons"), [])
+
+    def test_the_script_deletes_one_type_from_postgres(self):
+        server = self.postgres()
+
+        def script(name, *variables, status=0):
+            options = [f"-v{each}" for each in ("system=bank", f"type={name}", *variables)]
+            done = subprocess.run(
+                server.client(*options, "-f", SCRIPT),
+                capture_output=True, text=True, timeout=TIMEOUT,
+            )
+            self.assertEqual(done.returncode, status, done.stderr)
+            return done.stdout + done.stderr
+
+        def names():
+            query = "SELECT encode(name, 'escape') FROM casty.entities"
+            return set(subprocess.check_output(server.client("-Ac", query), text=True).splitlines())
+
+        shop = Shop(self, f"postgresql:///postgres?user=casty&host={server.folder.name}")
+        shop.start().fill().casty("cluster", "export", "running")
+        self.assertIn("in use", script("coupons", "confirm=yes", status=3))
+        shop.restart(["orders"])
+        shop.await_dormancy()
+        self.assertIn("includes the dormant", shop.casty("cluster", "export", "dormant").stdout)
+        self.assertIn(SCRIPT.name, shop.casty("cluster", "drop", "coupons", status=1).stderr)
+        before = names()
+        for mistake in ("prefix=", "prefix=or", "system=bnak"):
+            script("coupons", mistake, "confirm=yes", status=3)
+        self.assertIn("Found 8 entities", script("coupons"))
+        self.assertEqual(names(), before)
+
+        for each in (*RETIRED, "coupons"):
+            script(each, "confirm=yes")
+
+        self.assertEqual(names(), {each for each in before if "orders" in each})
+        self.assertLessEqual(
+            {"casty.wake", "casty.projection", "casty.status", "casty.claims", "bank"},
+            {each.split("/")[0] for each in before - names()},
+        )
+        shop.drop()
+        shop.casty("cluster", "export", "next")
+        self.check_empty_return(shop, self.earlier)
+        self.check_restore("next")
+        self.check_restore("dormant", "--skip=coupons", "--skip=tills", "--skip-names=coupons/")
+
+
+def main():
+    tool, program, Retirement.postgres_programs, meson, *compiler = sys.argv[1:]
+    Retirement.tool, Retirement.program = os.path.abspath(tool), os.path.abspath(program)
+    with Release("fe771399", compiler, [meson]) as release:
+        Retirement.earlier = release.program(["retiring_node.cpp"], ["casty-observe", *CLUSTER])
+    unittest.main(argv=sys.argv[:1], verbosity=2)
+
+
+if __name__ == "__main__":
+    main()
