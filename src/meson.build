@@ -48,6 +48,9 @@ if libpq.found()
       install_data(script + '.sql', install_dir: data_folder)
     endif
   endforeach
+  if installs and has_cluster
+    install_data('persistence/postgres/drop_type.sql', install_dir: data_folder)
+  endif
 endif
 
 page_files = {}

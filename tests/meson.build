@@ -398,6 +398,7 @@ unit_tests = {
     'archive/listing.cpp',
     'archive/merged_wakes.cpp',
     'archive/transfers.cpp',
+    'archive/type_drop.cpp',
   ],
   'structures': [
     'ddata/barrier.cpp',

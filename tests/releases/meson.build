@@ -171,6 +171,21 @@ if has_postgres_server
     timeout: 3600,  # the first run builds release 0.4
   )
   test(
+    'retired_types',
+    python,
+    args: [
+      files('retired_types.py'),
+      casty_tool,
+      executable('retiring_node', 'retiring_node.cpp', kwargs: release_options),
+      fs.parent(postgres_tools.full_path()),
+      find_program('meson').full_path(),
+      cpp.cmd_array(),
+    ],
+    suite: 'previous',
+    is_parallel: false,
+    timeout: 3600,  # the first run builds release 0.5
+  )
+  test(
     'interrupted_erasure',
     python,
     args: [

@@ -199,6 +199,9 @@ class parser {
     add_text(importing, "--skip-names", result_.skipped_names)->allow_extra_args(false);
     add_text(importing, "--rename", result_.renamed)->allow_extra_args(false);
     add_change(group, "resume", command::resume);
+    CLI::App& drop = add_change(group, "drop", command::drop);
+    add_text(drop, "TYPE", result_.type)->required();
+    add_text(drop, "--without", result_.excluded)->allow_extra_args(false);
     CLI::App& retire = add_change(group, "retire", command::retire);
     add_text(retire, "TYPE", result_.type)->required();
     add_text(retire, "PROJECTION", result_.projection)->required();

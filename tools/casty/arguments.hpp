@@ -35,6 +35,7 @@ enum class command {
   import_archive,
   resume,
   retire,
+  drop,
   top,
   tree,
   entity,

@@ -193,6 +193,7 @@ user of the node.
   export PATH       the node writes the data of the whole cluster to an archive
   import PATH...    a cluster without data takes an archive, or journal files
   resume            the shards open again after export --final, or one that hangs
+  drop TYPE         the members delete the data of a type that none of them uses
   retire TYPE NAME  a projection stops holding back the deletion of events
 
   --node HOST:PORT  the node to ask, if several of this user run on this machine
@@ -455,6 +456,20 @@ Make sure that no other cluster serves the archive: both would accept writes.
 
 example:
   casty cluster resume
+)"},
+    help_text{"cluster drop",
+              R"(usage: casty cluster drop TYPE [--without HOST:PORT]... [--yes]
+                          [--node HOST:PORT] [--json]
+
+Deletes the data of a type that you have removed from the program, on all members and for good.
+Each node with copies of the type must be a member. If the command fails, repeat it.
+
+With PostgreSQL, first run the script drop_type.sql; see docs/types.md.
+
+  --without HOST:PORT  go on without this node, whose data is gone, or which you clear yourself
+
+example:
+  casty cluster drop coupons
 )"},
     help_text{"cluster retire",
               R"(usage: casty cluster retire TYPE PROJECTION [--yes] [--node HOST:PORT] [--json]

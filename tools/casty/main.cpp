@@ -473,6 +473,9 @@ int execute(const arguments& asked) {
       return tool::accept_loss(asked);
     case tool::command::status:
       return tool::show_status(asked);
+    case tool::command::drop:
+      confirm(asked, tool::plan_drop(asked));
+      return tool::run_drop(asked);
     case tool::command::retire:
       confirm(asked, "Entities of '" + asked.type + "' delete events that the projection '" +
                          asked.projection + "' has not handled, also the marks of erasures. It gets events_missed for them.");
