@@ -433,6 +433,7 @@ task<void> resume_shards(part_client& client) {
     refuse_other_export(client, status);
     status.export_id = 0;
     status.is_closed = false;
+    status.is_paused = false;
   });
   co_await opening;
 }

@@ -5,6 +5,7 @@
 
 #include "core/containers.hpp"
 #include "core/reject_if.hpp"
+#include "sharding/storage/paused_work.hpp"
 
 namespace casty::archive {
 
@@ -25,6 +26,9 @@ task<archive_summary> importer::run(std::vector<std::string> paths) {
   });
   co_await describing;
   reject_if(parts_.parts().empty(), "the cluster has no type with a journal or replicas");
+  if (options_.is_paused) {
+    sharding::check_members_can_pause(client_->services().shards);
+  }
   co_await await_copies();
   std::vector<std::size_t> journals = co_await find_journals();
   routes_ = std::make_unique<import_routes>(parts_, std::move(journals), options_);
@@ -57,9 +61,19 @@ task<archive_summary> importer::run(std::vector<std::string> paths) {
   } else {
     co_await copy();
   }
+  // A skipped type may open by itself as soon as another type is open, so this is a separate step.
+  if (options_.is_paused) {
+    auto pausing = parts_.change_statuses([this](std::size_t part, part_status& status) {
+      sharding::pause_before_opening(*parts_.parts()[part].layout, status);
+    });
+    co_await pausing;
+  }
   options_.on_progress({"opening the shards"});
   auto opening = parts_.change_and_notify(std::bind_front(&importer::open, this));
   co_await opening;
+  if (std::ranges::any_of(parts_.parts(), [](const auto& each) { return each.status.is_paused; })) {
+    summary_.notes.emplace_back(sharding::paused_import_note);
+  }
   co_return summary_;
 }
 
@@ -178,6 +192,9 @@ std::uint64_t importer::choose_id() const {
       const stored_value layout = stored_value::of(each.layout);
       digest.add(type, 0, layout.type, layout.bytes);
     }
+  }
+  if (options_.is_paused) {
+    digest.add("paused", digest.sum);
   }
   return digest.sum | 1U;
 }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 
+#include "observe/work_findings.hpp"
 #include "runtime/services/key_memory.hpp"
 #include "runtime/state/own_messages.hpp"
 
@@ -244,6 +245,7 @@ void add_entity_findings(std::vector<finding>& to, const detail::entity_meter& m
     to.push_back({"shard_queue", std::to_string(waiting) + " messages to '" + meter.type +
                                      "' wait for the owners of their shards."});
   }
+  add_work_findings(to, meter, now);
   if (meter.failing_lists > 0) {
     to.push_back(
         {"wake_list", "A wake list of '" + meter.type +

@@ -184,6 +184,21 @@ class Transfers(ServiceTest):
         target.casty("cluster", "import", "archive")
         model.check(target)
 
+    def test_a_paused_import_serves_its_data_and_shows_the_pause_until_resume(self):
+        model = self.exported()
+        target = Service(self, "replicated", awaits_import=True).start()
+
+        def shows_pause():
+            return "An import has paused" in target.casty("cluster", "status").stdout
+
+        printed = target.casty("cluster", "import", "--paused", "archive").stdout
+
+        self.assertRegex(printed, "(?s)^imported entities.*casty cluster resume")
+        model.check(target)
+        wait_until("the status has the pause", shows_pause)
+        target.casty("cluster", "resume")
+        wait_until("the pause ends", lambda: not shows_pause())
+
     def piped(self, service, *words, **streams):
         command = [self.tool, "cluster", *words, "--node", service.addresses[0]]
         environment = {**self.environment, "TMPDIR": str(self.folder)}

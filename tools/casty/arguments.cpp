@@ -195,6 +195,7 @@ class parser {
     add_text(exporting, "--skip", result_.skipped)->allow_extra_args(false);
     CLI::App& importing = add_change(group, "import", command::import_archive);
     add_path(importing, result_.paths);
+    importing.add_flag("--paused", result_.is_paused);
     add_text(importing, "--skip", result_.skipped)->allow_extra_args(false);
     add_text(importing, "--skip-names", result_.skipped_names)->allow_extra_args(false);
     add_text(importing, "--rename", result_.renamed)->allow_extra_args(false);

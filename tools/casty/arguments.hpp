@@ -62,7 +62,7 @@ struct arguments {
   std::string dropped = {};                // --drop
   std::string message = {};                // --send
   std::string message_json = "{}";
-  std::string projection = {};             // of `retire`
+  std::string projection = {};  // of `retire`
   std::string journal = {};
   std::vector<std::string> paths = {};  // of `import`
   std::vector<std::string> skipped = {};
@@ -71,6 +71,7 @@ struct arguments {
   unsigned depth = 3;
   unsigned count = 20;  // of `tail`
   bool is_final = false;
+  bool is_paused = false;
   bool allows_omissions = false;
   bool erases = false;
   bool lists_work = false;
@@ -79,7 +80,7 @@ struct arguments {
   bool dumps_events = false;
   bool dumps_states = false;
   bool is_once = false;
-  bool is_cancelled = false;               // --cancel
+  bool is_cancelled = false;  // --cancel
   bool is_json = false;
   bool is_confirmed = false;  // --yes
 };

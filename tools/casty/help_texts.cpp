@@ -192,7 +192,7 @@ user of the node.
   backup TYPE PATH  the node writes its copies of a replicated type to a file
   export PATH       the node writes the data of the whole cluster to an archive
   import PATH...    a cluster without data takes an archive, or journal files
-  resume            the shards open again after export --final, or one that hangs
+  resume            ends export --final, an export that hangs, or the pause of an import
   drop TYPE         the members delete the data of a type that none of them uses
   retire TYPE NAME  a projection stops holding back the deletion of events
 
@@ -428,7 +428,7 @@ examples:
 )"},
     help_text{"cluster import",
               R"(usage: casty cluster import PATH... [--skip TYPE]... [--skip-names PREFIX]...
-                            [--rename OLD=NEW]... [--node HOST:PORT] [--json]
+                            [--rename OLD=NEW]... [--paused] [--node HOST:PORT] [--json]
 
 Copies an archive, or closed SQLite journals without replicated data, into the cluster. Start
 all nodes with empty journals, and with awaits_import = true in [cluster]. Their storage and
@@ -438,6 +438,8 @@ the shards when it has compared the result. The PATH - is the standard input.
   --skip TYPE          Leaves out a type of the archive, or opens a type that it lacks.
   --skip-names PREFIX  Leaves out the entities whose entity_id begins with this text.
   --rename OLD=NEW     A type, or the cluster, has another name than in the archive.
+  --paused             For the test of a backup: entities handle commands, but reminders,
+                       deliveries, calls and projections wait until `casty cluster resume`.
 
 The progress goes to the standard error. If the command is interrupted, the node continues,
 and the same command follows the running import. Exits with 1 if the import fails; the same
@@ -451,6 +453,7 @@ example:
 
 Opens the shards that `casty cluster export --final` has closed, and so cancels a move. On the
 node of an export that has made no progress for 30 s, it also ends that export.
+After `casty cluster import --paused`, it starts reminders, deliveries, calls and projections.
 
 Make sure that no other cluster serves the archive: both would accept writes.
 

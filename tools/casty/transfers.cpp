@@ -65,7 +65,8 @@ std::string order_of(const arguments& asked, const std::vector<std::string>& pat
     from.push_back(each.substr(0, sign));
     to.push_back(each.substr(sign + 1));
   }
-  return (is_export ? "export?" : "import?") + numbered_parameters("path", paths) +
+  const char* const importing = asked.is_paused ? "paused-import?" : "import?";
+  return (is_export ? "export?" : importing) + numbered_parameters("path", paths) +
          numbered_parameters("skip", asked.skipped) +
          numbered_parameters("skip_name", asked.skipped_names) + numbered_parameters("from", from) +
          numbered_parameters("to", to) + (asked.is_final ? "final" : "");
@@ -101,7 +102,7 @@ std::string note_lines(const json::value& transfer, const std::string& label) {
 std::string summary_text(const json::value& transfer) {
   const std::string name = text_at(transfer, "command");
   if (name == "resume") {
-    return "No export keeps the shards closed any more.\n";
+    return "No export keeps the shards closed any more, and no work is paused.\n";
   }
   if (name == "plan-drop") {
     return "Nothing was changed.\n";

@@ -63,7 +63,9 @@ std::string work_table(const boost::json::array& items) {
     }
     const std::string reason =
         each.as_object().contains("reason") ? work_field(each, "reason") : "";
-    if (!reason.empty() || work_field(each, "state") == "failing") {
+    const bool is_dropped = reason == "dropped by an operator";
+    const std::string ending = is_dropped ? reason : "unanswered at its time limit";
+    if ((!reason.empty() && !is_dropped) || work_field(each, "state") == "failing") {
       contents += work_field(each, "item") + "  last failure: " +
                   (reason.empty() ? "the owner does not remember it; --retry repeats it" : reason) +
                   '\n';
@@ -77,7 +79,7 @@ std::string work_table(const boost::json::array& items) {
                     utc_time(boost::json::value_to<std::int64_t>(each.at("time_ms"))),
                     interval != 0       ? "every " + std::to_string(interval / 1000) + " s"
                     : !receiver.empty() ? "to " + receiver
-                    : state == "ended"  ? "unanswered at its time limit"
+                    : state == "ended"  ? ending
                                         : ""});
   }
   return items.empty() ? "The entity has no reminders and no open deliveries or calls.\n"

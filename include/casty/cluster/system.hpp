@@ -262,7 +262,7 @@ class clustered_actor_system : public actor_system {
   /// the cluster has other data, and with bad_argument if the data does not fit the cluster.
   future<archive_summary> import_archive(std::vector<std::string> paths,
                                          import_options options = {});
-  /// Opens the shards that `export_options::is_final` has closed.
+  /// Opens the shards that `export_options::is_final` has closed; ends `import_options::is_paused`.
   future<shards_resumed> resume_after_export();
 
   /// HOST:PORT by which other nodes reach this node.

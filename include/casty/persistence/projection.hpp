@@ -83,12 +83,12 @@ inline constexpr bool is_state<Type, positioned_event_tag> =
 
 // The function of an `each` gets the time only if it needs it, so `auto` is an `event_position`.
 template <class Protocol, class Function, class Events>
-using described_positioned_each = described_each<
-    Protocol,
-    std::conditional_t<described_each<Protocol, positioned_event_tag, Function, Events>::flaw ==
-                           defect::each_arguments,
-                       timed_event_tag, positioned_event_tag>,
-    Function, Events>;
+using described_positioned_each =
+    described_each<Protocol,
+                   std::conditional_t<described_each<Protocol, positioned_event_tag, Function,
+                                                     Events>::flaw == defect::each_arguments,
+                                      timed_event_tag, positioned_event_tag>,
+                   Function, Events>;
 template <class Protocol, class Function, class... Parts>
 struct described<Protocol, positioned_event_tag, each_t<Function, Parts...>>
     : described_positioned_each<Protocol, Function,
@@ -182,8 +182,9 @@ struct event_dispatch<OnEvent, meta::type_list<Events...>> {
     if (take(placed, placed.event, started)) {
       return started;
     }
-    if (const auto renamed = detail::respell_event(placed.event, spelled_events<Events...>,
-                                                   unknown_events::skipped)) {
+    if (const auto renamed =
+            detail::respell_event(placed.event, spelled_events<Events...>, unknown_events::skipped,
+                                  described_events<Events...>)) {
       (void)take(placed, *renamed, started);
     }
     return started;

@@ -170,6 +170,10 @@ std::string admin::status(duration now) const {
     add_level_limits(noted, *core->state(), core->records());
     add_clocks(noted, *core->state(), core->records());
   }
+  if (transfers_.has_paused_shards()) {
+    notes.emplace_back(
+        "An import has paused stored work and projections until: casty cluster resume");
+  }
   if (transfers_.has_stalled()) {
     notes.emplace_back(
         "The export of this node makes no progress; its disk may hang. To end it, run: casty "

@@ -1,5 +1,6 @@
 #include "cluster/admin/transfer_admin.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <utility>
 
@@ -27,7 +28,9 @@ transfer_order transfer_order_in(const observe::query& asked) {
     order.action = transfer_order::verb::export_archive;
     order.exporting.is_final = asked.has("final");
     order.exporting.skip = numbered_values(asked, "skip");
-  } else if (asked.path() == "import") {
+  } else if (asked.path() == "import" || asked.path() == "paused-import") {
+    // Release 0.5 would ignore a parameter, but refuses an unknown command.
+    order.importing.is_paused = asked.path() != "import";
     order.action = transfer_order::verb::import_archive;
     order.importing.skip = numbered_values(asked, "skip");
     order.importing.skip_names = numbered_values(asked, "skip_name");
@@ -78,6 +81,11 @@ std::string transfer_admin::json_of(admin_jobs<transfer>::job& job) {
   });
 }
 
+bool transfer_admin::has_paused_shards() const {
+  return std::ranges::any_of(detail::living(detail::services_of(node_)->measures.entity_types),
+                             [](const auto& each) { return each->is_paused.load(); });
+}
+
 bool transfer_admin::has_stalled() const {
   return shared_.has_stalled_export(detail::services_of(node_)->now());
 }
@@ -95,7 +103,8 @@ void transfer_admin::begin(duration now, const std::string& order) {
   if (is_busy() && !(parsed.action == transfer_order::verb::resume && has_stalled())) {
     refuse("another export or import is running on this node; see casty cluster status");
   }
-  const auto begun = transfers_.begin(transfers_.new_id(now), {order, asked.path(), parsed.paths});
+  const std::string command = parsed.importing.is_paused ? "import" : asked.path();
+  const auto begun = transfers_.begin(transfers_.new_id(now), {order, command, parsed.paths});
   parsed.exporting.on_progress = [begun](const archive_progress& progress) {
     begun->with_state([&](transfer& open, bool /*has_worker*/) { open.progress = progress; });
   };

@@ -34,6 +34,8 @@ class transfer_admin {
   [[nodiscard]] bool is_busy() const { return shared_.is_running(); }
   /// `resume` may end the running export.
   [[nodiscard]] bool has_stalled() const;
+  /// Of this node: see `import_options::is_paused`.
+  [[nodiscard]] bool has_paused_shards() const;
 
  private:
   struct transfer {

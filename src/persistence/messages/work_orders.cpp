@@ -221,6 +221,7 @@ task<void> carry_out_order(entity_state& state, command_batch& batch, const open
   co_await batch.write_messages();
   if (drops) {  // the wake list would count the item until its former time
     messages.waker().shard()->dropped(self_of(state.log().actor()), sent);
+    note_dropped_call(*system_of(state.log().actor()), state.log().id(), named->shown);
   }
   messages.write_log(log_level::warning,
                      drops ? "an operator has dropped a stored message"

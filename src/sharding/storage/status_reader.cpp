@@ -13,6 +13,7 @@
 #include "persistence/current_failure.hpp"
 #include "runtime/system/own_actors.hpp"
 #include "sharding/storage/journal_calls.hpp"
+#include "sharding/storage/paused_work.hpp"
 #include "sharding/storage/prefix_check.hpp"
 #include "sharding/storage/shard_access.hpp"
 #include "sharding/storage/taken_by.hpp"
@@ -23,6 +24,8 @@ namespace {
 
 constexpr duration status_interval = duration::seconds(1);
 constexpr duration opening_interval = duration::milliseconds(50);  // no operator is needed
+constexpr unsigned polled_limits =
+    storage_limit::closed | storage_limit::frozen | storage_limit::paused;
 
 struct status_due {};
 struct requests_due {};
@@ -65,7 +68,7 @@ class status_reader {
   }
 
   task<behavior<status_messages>> review() {
-    auto reading = read(tokens_with(storage_limit::closed | storage_limit::frozen));
+    auto reading = read(tokens_with(polled_limits));
     (void)co_await reading;
     co_return behaviors::same;
   }
@@ -153,9 +156,10 @@ class status_reader {
   }
 
   void report() {
+    report_pause(*type_);
     std::string closure;
     std::optional<duration> interval;
-    for (const token_ptr& each : tokens_with(storage_limit::closed | storage_limit::frozen)) {
+    for (const token_ptr& each : tokens_with(polled_limits)) {
       const std::string reason = access_of(*each).closure();
       const bool is_opening = reason.empty() && access_of(*each).has(storage_limit::closed);
       interval = is_opening ? opening_interval : interval.value_or(status_interval);
