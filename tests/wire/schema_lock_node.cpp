@@ -148,7 +148,7 @@ int serve(casty::actor_system& system, casty::clustered_actor_system* node) {
     }
     std::cin >> key;
     try {
-      const auto values = node->distributed().map<std::string, Value>("values");
+      const auto values = node->distributed(node->storage()).map<std::string, Value>("values");
       if (command == "put") {
         (void)values.put(key, Value{price}).get();
       }
