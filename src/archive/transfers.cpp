@@ -137,7 +137,7 @@ future<Reply> start_for_future(clustered_actor_system& node, std::string_view su
       node, std::move(order),
       [reply](const journal_status& status, [[maybe_unused]] const archive_summary& summary) {
         if constexpr (std::is_same_v<Reply, archive_summary>) {
-          reply.complete(status, summary);
+          reply.complete(status.failed() ? status : failure_of_dormant_types(summary), summary);
         } else {
           reply.complete(status, {});
         }

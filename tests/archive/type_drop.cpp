@@ -106,8 +106,9 @@ struct coupon_bank {
     return running->node().export_archive(path, options);
   }
   [[nodiscard]] std::string omission(const casty::export_options& options = {}) const {
-    const casty::archive_summary summary = save(options).get();
-    return summary.omissions == 0 ? "" : summary.notes.front();
+    std::string failure = failure_of(save(options));
+    CHECK_MESSAGE(std::filesystem::exists(path), failure);
+    return failure;
   }
   [[nodiscard]] std::string restore(const casty::import_options& options = {}) const {
     return failure_of(running->node().import_archive({path}, options));

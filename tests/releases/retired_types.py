@@ -36,7 +36,9 @@ class Shop(Service):
         if self.casty("cluster", "status", status=None).returncode != 0:
             return False
         status = self.json("status")
-        return status["is_ready"] and len(status["members"]) == len(self.processes)
+        awaits_import = any("awaits_import" in each["text"] for each in status["waiting"])
+        is_up = status["is_ready"] or awaits_import
+        return is_up and len(status["members"]) == len(self.processes)
 
     def restart(self, types, program=None):
         self.stop()
