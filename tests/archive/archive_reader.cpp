@@ -22,9 +22,9 @@ void write_mixed_file(const std::string& path, bool has_plain, bool has_replicat
       .num_shards = 1, .journal = journal, .replication = {.replicas = 2}};
   const auto accounts = node.spawn(casty::behaviors::sharded(entity, options), "accounts");
   node.started();
-  (void)node.ask<GetEntries>(accounts["7"]).within(60s).get();
+  (void)node.ask<GetEntries>(accounts["8"]).within(60s).get();
   if (has_replicated) {
-    (void)node.ask<Book>(accounts["7"], 6U).within(60s).get();
+    (void)node.ask<Book>(accounts["8"], 6U).within(60s).get();
   }
 }
 

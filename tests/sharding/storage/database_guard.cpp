@@ -201,7 +201,7 @@ TEST_CASE("sharding/storage/database_guard: earlier data stops the hosts of an e
     bank.spawn(1);
     bank.c.run_for(3s);
 
-    (void)bank.deposit(0);  // the running entity fails
+    CHECK(bank.deposit(0) != "2");  // the running entity fails
     bank.c.run_for(3s);
     CHECK(bank.deposit(0) == Contains("the database of node1:1 has its earlier data"));
     bank.restart(0);
