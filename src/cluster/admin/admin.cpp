@@ -243,11 +243,14 @@ std::vector<std::string> admin::describe_shards() const {
     };
     std::vector<std::string> hosts;
     bool is_replaced = false;
+    // A cluster that waits for the journal of another one has no hosts.
+    for (const member_id id : type.hosts.empty() ? type.users : type.hosts) {
+      is_replaced = is_replaced || !journals_.record_of(name, id).successors.empty();
+    }
     for (const member_id id : type.hosts) {
       const auto moving = std::ranges::count(moves[id], name, &shard_move::type);
       const std::string reason = moving == 0 ? "" : reason_of_moves(state, strategies, name, id);
       const journal_record record = journals_.record_of(name, id);
-      is_replaced = is_replaced || !record.successors.empty();
       hosts.push_back(json_object({{"address", json_string(state.find(id)->node.address)},
                                    {"shards", owned_by(id)},
                                    {"shard_numbers", json_string(shard_ranges(type, id))},
