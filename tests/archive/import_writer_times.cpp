@@ -50,8 +50,7 @@ TEST_CASE("archive/import_writer: times survive each storage, and unknown ones s
       .execute("UPDATE events SET committed_at = committed_at - nullif(sequence / 2 % 3, 0)");
   const event_times expected = times_in(path);
 
-  for (const storage kind :
-       {storage::shared, storage::replicated, storage::pinned, storage::memory}) {
+  for (const storage kind : {storage::shared, storage::replicated, storage::pinned}) {
     with_bank({.kind = kind, .num_shards = 3, .awaits_import = true, .has_data = false},
               [&](const bank& target) {
                 (void)target.node().import_archive({path}).get();

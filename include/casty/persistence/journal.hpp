@@ -83,6 +83,15 @@ template <std::size_t Index>
 struct std::tuple_element<Index, casty::stored_value>
     : std::conditional<Index == 0, casty::stored_type, std::vector<std::byte>> {};
 
+// With a `stored_as` for `stored_type`, a program can serialize a `stored_value`. That form has
+// only the two bound fields, so it is the same in all releases.
+template <>
+inline constexpr bool casty::meta::detail::takes_any_values<
+    casty::stored_value, std::integer_sequence<unsigned, 0, 1, 2>> = false;
+template <>
+inline constexpr bool casty::wire::detail::has_further_field<
+    casty::stored_value, std::integer_sequence<unsigned, 0, 1>> = false;
+
 namespace casty {
 
 /// The result of a journal operation: `errc{}`, or an error code with a text for people.
