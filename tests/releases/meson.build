@@ -28,6 +28,7 @@ test(
     'levels.cpp',
     'node_protocol.cpp',
     'old_spellings.cpp',
+    'serialized_events.cpp',
     'stored_data.cpp',
     'stored_values.cpp',
     link_with: [doctest_main, release_bank, protocol_samples],
