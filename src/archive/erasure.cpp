@@ -65,9 +65,13 @@ class eraser {
     co_return has_existed;
   }
 
+  // One long pause would delay the termination of the node.
   task<bool> review() {
-    auto pausing = client_.pause(descendant_review_delay);
-    co_await pausing;
+    const duration begins_at = client_.now() + descendant_review_delay;
+    while (client_.now() < begins_at && !detail::system_of(self_)->has_run_hooks) {
+      auto pausing = client_.pause(erasure_pause);
+      co_await pausing;
+    }
     auto checking = check_descendants("the entity is erased, but");
     co_await checking;
     co_return true;
