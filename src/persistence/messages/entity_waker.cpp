@@ -75,7 +75,7 @@ class list_waker final : public entity_waker {
 class timer_waker final : public entity_waker {
  public:
   timer_waker(const entity_log& log, message_records& records, std::size_t commands) noexcept
-      : entity_waker(log, records), commands_(commands), started_at_(now()) {}
+      : entity_waker(log, records), commands_(commands) {}
   // A later behavior of the actor has no handler for the timer.
   ~timer_waker() override {
     (void)cancel_timer(log().actor(), own_timer_key);
@@ -89,14 +89,17 @@ class timer_waker final : public entity_waker {
     throw error(errc::bad_argument, "only a sharded entity or a singleton has an outbox");
   }
 
-  [[nodiscard]] wall_ms earliest_failure() const noexcept override { return started_at_; }
+  [[nodiscard]] wall_ms earliest_failure() const noexcept override { return backoff_since_; }
 
-  // This may be a new program, which can handle the reminders that have failed.
+  // If this process has not seen a failure, it may be a new program that can handle the reminder.
   void recovered() override {
-    const auto is_outdated = [limit = latest_retry(started_at_, now())](const auto& each) {
-      return each.second.retry_at > limit;
-    };
-    wake_by(std::ranges::any_of(records().reminders(), is_outdated) ? now() : next_work());
+    const stuck_reasons& seen = system_of(log().actor())->measures.stuck_work;
+    const bool retries = std::ranges::any_of(records().reminders(), [&](const auto& each) {
+      return each.second.retry_at != 0 &&
+             seen.find({log().id(), item_of_reminder(each.first)}).empty();
+    });
+    backoff_since_ = retries ? now() : backoff_since_;
+    wake_by(retries ? now() : next_work());
   }
   void work_begins() override { wake_by(now() + retry_pause_min); }
   void committed() override { wake_by(next_work()); }
@@ -125,7 +128,7 @@ class timer_waker final : public entity_waker {
   }
 
   std::size_t commands_;
-  wall_ms started_at_;
+  wall_ms backoff_since_ = 0;
   duration expires_at_;
 };
 

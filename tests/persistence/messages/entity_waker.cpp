@@ -84,7 +84,7 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("persistence/messages/entity_waker: a local actor retries a reminder at its next start") {
+TEST_CASE("persistence/messages/entity_waker: a local actor retries a reminder in a new system") {
   const casty::journal journal = casty::in_memory_journal();
   {
     casty::testkit::test_system former(1);
