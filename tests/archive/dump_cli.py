@@ -85,8 +85,10 @@ def observe(number, path):
 
 
 def running_entities():
-    return sum(float(each) for number in range(3)
-               for each in re.findall(r"(?m)^casty_entities{.* (\S+)$", observe(number, "/metrics")))
+    metrics = "".join(observe(number, "/metrics") for number in range(3))
+    counts = re.findall(r"(?m)^casty_entities{.* (\S+)$", metrics)
+    check(counts, "the nodes do not count their entities")
+    return sum(map(float, counts))
 
 
 def dumps_are_bounded_and_fail_no_request(service):
