@@ -114,6 +114,7 @@ class CommitTimes(ServiceTest):
         service = Service(self, "pinned")
         timed, extended = self.update_and_roll_back(service)
         self.check_added(timed, extended, have_times=False)
+        service.ask("remember one")  # the import of a plain file requires data of each type
         service.stop()
 
         self.check_with_older_tool(self.archive, *service.files)
