@@ -15,12 +15,29 @@ namespace {
 // PostgreSQL shows an event to readers only after all earlier transactions have ended.
 constexpr duration marker_search_pause = duration::milliseconds(100);
 constexpr unsigned marker_search_pauses_max = 50;
+// The other bits of an identity stand for the entity and the sequence number.
+constexpr std::uint64_t identity_content_bits = 0xffff'ffff;
 
 task<event_stream_page> read_events_after(detail::cell* self, const journal& store,
                                           std::uint64_t previous, std::size_t count_max) {
   return checked_call<event_stream_page>(self, [&](reply_to<event_stream_page> done) {
     store->read(previous, count_max, std::move(done));
   });
+}
+
+// PostgreSQL fails a read beyond its last position with corrupt. An empty page proves no loss, so
+// real damage only shows at the next read.
+task<event_stream_page> read_event_from(detail::cell* self, journal store, std::uint64_t position) {
+  event_stream_page page;
+  try {
+    auto reading = read_events_after(self, store, position - 1, 1);
+    page = co_await reading;
+  } catch (const error& failed) {
+    if (failed.code() != errc::corrupt) {
+      throw;
+    }
+  }
+  co_return page;
 }
 
 // Appends a marker, and returns its position. A later marker may take its place.
@@ -53,7 +70,8 @@ task<std::uint64_t> position_of_new_marker(detail::cell* self, journal store,
 std::uint64_t identity_of_event(const positioned_event& event) noexcept {
   const std::uint64_t place =
       detail::checksum(std::as_bytes(std::span(event.entity)), event.sequence);
-  return detail::checksum(event.event.bytes, place) | 1U;
+  const std::uint64_t content = detail::checksum(event.event.bytes, place);
+  return (place & ~identity_content_bits) | (content & identity_content_bits) | 1U;
 }
 
 task<bool> has_lost_handled_events(detail::cell* self, journal store, const storage_layout* layout,
@@ -62,12 +80,17 @@ task<bool> has_lost_handled_events(detail::cell* self, journal store, const stor
   if (handled.position == 0) {
     co_return false;
   }
-  auto reading = read_events_after(self, store, handled.position - 1, 1);
+  auto reading = read_event_from(self, store, handled.position);
   const event_stream_page page = co_await reading;
   if (!page.events.empty()) {
     const positioned_event& found = page.events.front();
-    co_return found.position == handled.position&& handled.last_event != 0 &&
-        handled.last_event != identity_of_event(found);
+    const std::uint64_t difference = handled.last_event ^ identity_of_event(found);
+    if (found.position != handled.position || handled.last_event == 0 || difference == 0) {
+      co_return false;
+    }
+    if ((difference & ~identity_content_bits) != 0) {
+      co_return true;
+    }
   }
   // The stored offset shares the fate of the events, so the journal has reached that position.
   auto loading =
@@ -76,6 +99,9 @@ task<bool> has_lost_handled_events(detail::cell* self, journal store, const stor
   const std::uint64_t reached = offset.newest ? offset.newest->sequence : 0;
   if (reached >= handled.position) {
     co_return false;
+  }
+  if (!page.events.empty()) {
+    co_return true;
   }
   auto probing = position_of_new_marker(self, store, layout, part, reached);
   const std::uint64_t end = co_await probing;

@@ -19,7 +19,9 @@ namespace casty::sharding {
 ///  - The position has another event than the one that was handled.
 ///  - A new marker gets a position that is not above it.
 ///
-/// A missing event proves nothing, because it may have been deleted.
+/// A missing event proves nothing, because it may have been deleted. Other bytes under the same
+/// entity and sequence number count only if the stored offset is lost, too: an operator may have
+/// edited the event, or a journal may convert events while it reads them.
 ///
 /// @param layout  Outlives the task.
 /// @throws        `casty::error` with the failure of the journal.
