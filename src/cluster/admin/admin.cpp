@@ -342,7 +342,9 @@ std::vector<admin::obstacle> admin::obstacles(duration now) const {
       continue;
     }
     const bool has_free = std::ranges::find(type.rows, 0, &shard_row::owner) != type.rows.end();
-    if (has_free && type.hosts.empty()) {
+    // A member becomes a host only after it has checked its journal.
+    const std::string journal_problem = journals_.problem_of(name);
+    if (has_free && type.hosts.empty() && journal_problem.empty()) {
       found.push_back({"missing_hosts", "No member can own the shards of '" + name +
                                             "': none with the required role has started them."});
     } else if (const std::vector<std::string> missing = missing_pinned_owners(type);
@@ -352,8 +354,8 @@ std::vector<admin::obstacle> admin::obstacles(duration now) const {
                            list_text(missing) + ".",
                        missing});
     }
-    if (const std::string problem = journals_.problem_of(name); !problem.empty()) {
-      found.push_back({"journal", "Entities of '" + name + "': " + problem + "."});
+    if (!journal_problem.empty()) {
+      found.push_back({"journal", "Entities of '" + name + "': " + journal_problem + "."});
     }
     if (const std::vector<std::string> slow = copies_.slow_stores(name); !slow.empty()) {
       found.push_back(

@@ -130,6 +130,9 @@ TEST_CASE("sharding/storage/database_guard: a second cluster waits until the fir
   run_site({.nodes = 2}, [](site& bank) {
     bank.spawn(1);
     CHECK(bank.deposit(1) == Contains("another running cluster"));
+    const std::string findings = support::admin_request(bank.c, 1, "findings");
+    CHECK(findings.c_str() == Contains("another running cluster"));
+    CHECK(findings.c_str() != Contains("required role"));
     bank.c.set_database(simulation::database_state::down);
     bank.c.run_for(40s);
     bank.c.set_database(simulation::database_state::good);
