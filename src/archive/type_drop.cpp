@@ -138,6 +138,9 @@ class type_drop {
       summary.notes.push_back("All entities of " + name_ + " lose their events, snapshots, " +
                               "reminders, open calls and open deliveries for good, on " +
                               cluster::list_text(hosts) + '.');
+      summary.notes.emplace_back(
+          "A type or an object of distributed data that the program starts only on demand looks "
+          "unused, too. Make sure that the program no longer has it.");
     }
     for (const auto& each : absent) {
       summary.notes.push_back("Any copies on " + each.first +

@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """Removes types with the steps of docs/types.md, in files and in PostgreSQL, also with release 0.5.
+Also checks the offsets of projections against a real PostgreSQL server.
 
 usage: retired_types.py CASTY RETIRING_NODE FOLDER_OF_POSTGRES MESON COMPILER...
 """
 
 import os
+import shutil
 import subprocess
 import sys
 import unittest
@@ -70,11 +72,39 @@ class Shop(Service):
             self.casty("cluster", "drop", each, "--yes")
 
 
+class Database(PostgresServer):
+    def __init__(self, test):
+        super().__init__(test.postgres_programs)
+        self.test = test
+        self.uri = f"postgresql:///postgres?user=casty&host={self.folder.name}"
+
+    def script(self, name, *variables, status=0):
+        options = [f"-v{each}" for each in ("system=bank", f"type={name}", *variables)]
+        done = subprocess.run(
+            self.client(*options, "-f", SCRIPT), capture_output=True, text=True, timeout=TIMEOUT
+        )
+        self.test.assertEqual(done.returncode, status, done.stderr)
+        return done.stdout + done.stderr
+
+    def rows(self, query):
+        return subprocess.check_output(self.client("-Ac", query), text=True).splitlines()
+
+    def names(self):
+        return set(self.rows("SELECT encode(name, 'escape') FROM casty.entities"))
+
+    def await_offset(self):
+        """Waits until the only projection has stored the position of the last event."""
+        query = """SELECT 1 FROM casty.snapshots JOIN casty.entities ON id = entity
+                   WHERE name LIKE '%/count' AND sequence = (SELECT max(position) FROM casty.events)
+                """
+        wait_until("the offset is stored", lambda: self.rows(query))
+
+
 class Retirement(ServiceTest):
     earlier = postgres_programs = None
 
     def postgres(self):
-        server = PostgresServer(self.postgres_programs)
+        server = Database(self)
         self.addCleanup(server.stop)
         return server
 
@@ -136,21 +166,8 @@ class Retirement(ServiceTest):
 
     def test_the_script_deletes_one_type_from_postgres(self):
         server = self.postgres()
-
-        def script(name, *variables, status=0):
-            options = [f"-v{each}" for each in ("system=bank", f"type={name}", *variables)]
-            done = subprocess.run(
-                server.client(*options, "-f", SCRIPT),
-                capture_output=True, text=True, timeout=TIMEOUT,
-            )
-            self.assertEqual(done.returncode, status, done.stderr)
-            return done.stdout + done.stderr
-
-        def names():
-            query = "SELECT encode(name, 'escape') FROM casty.entities"
-            return set(subprocess.check_output(server.client("-Ac", query), text=True).splitlines())
-
-        shop = Shop(self, f"postgresql:///postgres?user=casty&host={server.folder.name}")
+        script, names = server.script, server.names
+        shop = Shop(self, server.uri)
         shop.start().fill().casty("cluster", "export", "running")
         self.assertIn("in use", script("coupons", "confirm=yes", status=3))
         shop.restart(["orders"])
@@ -176,6 +193,84 @@ class Retirement(ServiceTest):
         self.check_empty_return(shop, self.earlier)
         self.check_restore("next")
         self.check_restore("dormant", "--skip=coupons", "--skip=tills", "--skip-names=coupons/")
+
+    def test_the_script_keeps_a_type_with_a_similar_name(self):
+        server = self.postgres()
+        shop = Shop(self, server.uri)
+        for dropped, kept in (("coupons", "coupons:2"), ("coupons:2", "coupons")):
+            shop.restart([dropped, kept])
+            for number in range(8):
+                shop.ask(f"add {dropped} {number} text")
+                shop.ask(f"add {kept} {number} text")
+            shop.stop()
+
+            self.assertIn("Deleted 8 entities", server.script(dropped, "confirm=yes"))
+
+            records = {f"casty.claims/bank/{kept}", f"casty.wake/bank/{kept}:2", f"{kept}/0"}
+            self.assertLessEqual(records, server.names())
+            self.assertNotIn(f"casty.wake/bank/{dropped}:2", server.names())
+
+    def test_the_script_keeps_the_entities_of_a_renamed_type(self):
+        server = self.postgres()
+        shop = Shop(self, server.uri).start(self.earlier).fill()
+        shop.restart(["vouchers"])
+        self.assertEqual(shop.texts("vouchers"), [SECRET] * 8)
+
+        self.assertIn("bank/vouchers", server.script("coupons", "confirm=yes", status=3))
+        server.script("coupons", "keep_entities=yes", "confirm=yes")
+        shop.casty("cluster", "drop", "coupons", "--yes")
+
+        shop.restart(["vouchers"])
+        self.assertEqual(shop.texts("vouchers"), [SECRET] * 8)
+        shop.stop()
+        counted = server.script("vouchers")
+        self.assertIn('Found 8 entities with the prefix "coupons/"', counted)
+        self.assertIn("no name_prefix is recorded for bank/orders", counted)
+
+    def test_a_projection_begins_again_after_a_failover_that_loses_events(self):
+        server = self.postgres()
+        shop = Shop(self, server.uri)
+        shop.restart(["orders"])
+        shop.ask("add orders 0 kept")
+        server.await_offset()
+        backup = server.data + ".backup"
+        server.run("pg_basebackup", "-D", backup, "-d", server.conninfo, "-N", "-c", "fast")
+        for number in range(1, 100):
+            shop.ask(f"add orders {number} lost")
+        server.await_offset()
+        self.assertEqual(shop.count("resets"), 1)
+
+        server.halt()
+        shutil.rmtree(server.data)
+        os.rename(backup, server.data)
+        log = shop.folders[0] / "log"
+        wait_until("the outage is noticed", lambda: "a projection has failed" in log.read_text())
+        server.start()
+
+        wait_until("the projection begins again", lambda: shop.count("resets") == 2)
+
+    def test_a_projection_continues_after_a_rollback_and_after_an_edited_event(self):
+        server = self.postgres()
+        shop = Shop(self, server.uri)
+
+        def restart_and_project(program):
+            shop.restart(["orders"], program)
+            shop.ask("add orders 0 text")
+            wait_until("the event is projected", lambda: shop.count("projected"))
+            return shop.count("resets")
+
+        programs = (self.program, self.earlier, self.program)
+        self.assertEqual([restart_and_project(each) for each in programs], [1, 0, 0])
+        server.rows(
+            """INSERT INTO casty.entities(id, name, last) VALUES(0, 'other', 1);
+               INSERT INTO casty.events(entity, sequence, type, bytes)
+                 SELECT 0, 1, min(id), 'before' FROM casty.types"""
+        )
+        server.await_offset()
+        shop.kill()
+        server.rows("UPDATE casty.events SET bytes = 'after' WHERE entity = 0")
+
+        self.assertEqual(restart_and_project(self.program), 0)
 
 
 def main():

@@ -3,12 +3,14 @@
 //   retiring_node TYPE...
 //
 // It reads casty.toml. The types "orders" and "coupons" have reminders, snapshots and a projection.
+// The type "vouchers" is "coupons" after a renaming, and "coupons:2" only has a similar name.
 // The type "tills" has remembered entities. The node prints one line for each line of its input.
 //
 //   add TYPE ID TEXT  stores the text, also in a reminder; prints the texts of the entity
 //   read TYPE ID      prints the texts of the entity
 //   remember ID       starts a till
 //   projected, tills  prints the number of projected events, or of started tills
+//   resets            prints how often a projection has begun at the first event
 #include <atomic>
 #include <cstdint>
 #include <exception>
@@ -76,20 +78,30 @@ class program {
     if (command == "projected" || command == "tills") {
       return std::to_string(command == "tills" ? tills_ : projected_);
     }
+    if (command == "resets") {
+      return std::to_string(resets_);
+    }
     const auto entity = command == "remember" ? types_.at("tills")[type] : types_.at(type)[id];
     return node_.ask<Add>(entity, text).within(timeout).get();
   }
 
  private:
   casty::sharded_ref<Notebook> host(const std::string& type) {
-    constexpr casty::entity_type<Notebook> orders("orders");
-    constexpr casty::entity_type<Notebook> coupons("coupons");
+    using named = casty::entity_type<Notebook>;
+    const std::map<std::string, named> known{{"orders", named("orders")},
+                                             {"coupons", named("coupons")},
+                                             {"coupons:2", named("coupons:2")},
+                                             {"vouchers", named("vouchers")}};
     casty::entity_options options{.num_shards = 4};
     options.snapshots = {.events = 1, .keep = 2, .deletes_events = true};
-    auto hosted = node_.host(type == "orders" ? orders : coupons, notebook(), options);
+    if (type == "vouchers") {
+      options.name_prefix = "coupons/";
+    }
+    auto hosted = node_.host(known.at(type), notebook(), options);
     hosted.project("count", [this](std::uint32_t /*part*/) {
       return casty::shard_projection{.on_event = casty::on_positioned_event<Added>(
-                                         [this](const Added& /*event*/) { ++projected_; })};
+                                         [this](const Added& /*event*/) { ++projected_; }),
+                                     .on_reset = [this] { ++resets_; }};
     });
     return hosted;
   }
@@ -110,6 +122,7 @@ class program {
   }
 
   std::atomic<unsigned> projected_ = 0;
+  std::atomic<unsigned> resets_ = 0;
   std::atomic<unsigned> tills_ = 0;
   casty::clustered_actor_system node_;
   std::map<std::string, casty::sharded_ref<Notebook>> types_;

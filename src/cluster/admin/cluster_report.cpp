@@ -165,8 +165,8 @@ void add_dormant_types(observe::node_report& report, const unused_types& unused)
   for (const auto& [name, type] : unused.listed) {
     if (type.is_dormant() && !type.is_dropped) {
       ++count;
-      std::string text = "'" + name + "' is dormant: no member uses it. Host it again, or remove ";
-      text += "it for good with: casty cluster drop " + name;
+      std::string text = "'" + name + "' is dormant: no member uses it. If the program needs it, ";
+      text += "start it before started(). To delete its data, run: casty cluster drop " + name;
       report.findings.push_back({"dormant_type", std::move(text), false});
     }
   }

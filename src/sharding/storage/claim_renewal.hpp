@@ -24,6 +24,8 @@ struct claim_renewal {
   std::string address = {};
   std::string machine = {};  // see `node_hosting`
   std::int64_t wall_time_ns = 0;
+  /// "name_prefix=HEX;", which drop_type.sql finds without decoding the other fields.
+  std::string prefix_note = {};
 
   friend bool operator==(const claim_renewal&, const claim_renewal&) = default;
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <string_view>
 #include <utility>
 
 #include "runtime/services/system_services.hpp"
@@ -29,6 +30,16 @@ task<std::optional<claim_renewal>> load_renewal(pending<snapshot_result> call) {
   co_return std::nullopt;
 }
 
+std::string prefix_note_of(std::string_view name_prefix) {
+  constexpr std::string_view digits = "0123456789abcdef";
+  std::string note = "name_prefix=";
+  for (const char each : name_prefix) {
+    note += digits[static_cast<unsigned char>(each) / digits.size()];
+    note += digits[static_cast<unsigned char>(each) % digits.size()];
+  }
+  return note + ';';
+}
+
 }  // namespace
 
 database_guard::database_guard(detail::cell* keeper, start_guard type, std::string address)
@@ -41,7 +52,8 @@ duration database_guard::now() const noexcept { return detail::system_of(keeper_
 
 claim_renewal database_guard::own_renewal() const {
   return {type_.services->journals.self().cluster_id, address_, type_.services->hosting.machine,
-          detail::system_of(keeper_)->shared_wall_time().count()};
+          detail::system_of(keeper_)->shared_wall_time().count(),
+          prefix_note_of(type_.name_prefix.value_or(""))};
 }
 
 // The rules of `next_step` decide about a cluster that has been here, also before a take-over.
