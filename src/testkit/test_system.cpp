@@ -246,6 +246,7 @@ void test_system::run() {
 
 void test_system::advance(duration span) {
   (void)order.run_while([](void*) { return true; }, nullptr, time.now() + span);
+  inside()->left_out.write_due(inside()->log, time.now().count());
 }
 
 bool test_system::run_while(bool (*should_continue)(void*), void* argument, duration timeout) {

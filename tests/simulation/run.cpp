@@ -339,4 +339,35 @@ TEST_CASE("simulation/run: spared nodes are neither killed nor paused") {
   CHECK(report.reached.at("the other is not") > 0);
 }
 
+// CASTY_SEED turns the log on, and must repeat a run that had none.
+TEST_CASE("simulation/run: the log level does not change a run") {
+  struct Crash {};
+  unsigned counts = 0;
+  const auto trace_with = [&counts](casty::log_level level) {
+    casty::simulation::options chosen{.nodes = 1, .length = {}};
+    chosen.node.log = level;
+    chosen.node.log_to = [&counts](const casty::log_line& line) {
+      counts += line.text == "similar lines were left out" ? 1U : 0U;
+    };
+    const auto flood_log = [](casty::simulation::cluster& c) {
+      const auto actor = c[0].system().spawn(casty::behaviors::supervise(
+          casty::behaviors::receive<casty::protocol<Crash>>(
+              [](Crash) -> casty::outcome { throw std::runtime_error("a bug"); }),
+          casty::one_for_one_strategy{.max_restarts = 20}));
+      for (int each = 0; each < 30; ++each) {  // the last ones become dead letters
+        actor.tell(Crash{});
+      }
+      c.run_for(casty::duration::seconds(11));
+    };
+    const auto no_program = [](casty::simulation::node& /*node*/) {};
+    return casty::simulation::run(chosen, no_program, flood_log).trace;
+  };
+
+  const std::uint64_t silent = trace_with(casty::log_level::off);
+
+  CHECK(trace_with(casty::log_level::warning) == silent);
+  CHECK(trace_with(casty::log_level::trace) == silent);
+  CHECK(counts == 2);
+}
+
 }  // namespace

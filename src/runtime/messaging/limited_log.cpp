@@ -42,8 +42,11 @@ bool note_logged_reason(system_services& system, std::string_view text, logger::
 void leave_out(system_services& system, const counted_line& line, std::int64_t delay_ns,
                const actor_handle& actor) noexcept try {
   const auto path = [&actor] { return actor.actor == nullptr ? "" : path_text_of(actor); };
+  // A message or a timer would make a seeded run depend on the log level. In such a run,
+  // `worker_pool::step` writes the counts.
   if (system.log.writes(line.level) &&
-      system.left_out.add(line, system.now().count() + delay_ns, path)) {
+      system.left_out.add(line, system.now().count() + delay_ns, path) &&
+      !system.platform.scheduler->chooses()) {
     const auto begin = [](worker& first, cell* /*actor*/, worker_call& /*call*/) {
       check_counts_later(first);
     };

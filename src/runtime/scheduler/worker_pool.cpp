@@ -110,8 +110,11 @@ bool worker_pool::interrupt_turns() noexcept {
 // A worker whose system has terminated does nothing more: its inbox is closed.
 bool worker_pool::step(unsigned number) noexcept {
   worker& worker = worker_at(number);
-  return system_of(*worker.inbox) != nullptr &&
-         (includes_locals(number) ? locals->step_with(worker) : worker.advance());
+  if (system_of(*worker.inbox) == nullptr) {
+    return false;
+  }
+  left_out.write_due(log, now().count());
+  return includes_locals(number) ? locals->step_with(worker) : worker.advance();
 }
 
 bool worker_pool::has_ended(unsigned number) const noexcept {
