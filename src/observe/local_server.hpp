@@ -30,7 +30,7 @@ void remove_unused_socket(const std::string& path);
 class local_server {
  public:
   static constexpr std::size_t request_bytes_max = 65'536;
-  static constexpr std::size_t clients_max = 8;
+  static constexpr std::size_t clients_max = 64;  // scripts send corrections in parallel
 
   struct options {
     /// The first folder that can be used contains the socket.

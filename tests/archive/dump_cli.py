@@ -141,6 +141,11 @@ def mistakes_change_nothing(service):
     check('"note":"manual"' in end(begin("entity", "bookings", "117", "--show")), "no default")
 
 
+def parallel_corrections_get_their_outcomes(service):
+    with concurrent.futures.ThreadPoolExecutor(32) as pool:
+        list(pool.map(lambda each: send(str(each), "Book", '{"status": "none"}'), range(20, 116)))
+
+
 def a_dump_ends_with_its_reader(service):
     for kind in ("--events", "--states"):
         with begin("dump", "bookings", kind) as dump:
@@ -175,8 +180,9 @@ def odd_ids_and_open_erasures_are_marked(service):
 
 
 CASES = [dumps_are_bounded_and_fail_no_request, the_manual_finds_and_corrects_failures,
-         mistakes_change_nothing, a_dump_ends_with_its_reader,
-         odd_ids_and_open_erasures_are_marked, a_paused_dump_survives_the_crash_of_its_node]
+         mistakes_change_nothing, parallel_corrections_get_their_outcomes,
+         a_dump_ends_with_its_reader, odd_ids_and_open_erasures_are_marked,
+         a_paused_dump_survives_the_crash_of_its_node]
 
 if __name__ == "__main__":
     with contextlib.ExitStack() as resources:

@@ -435,7 +435,7 @@ class Sockets(CliTest):
             return b""
 
     def test_many_silent_clients_are_refused_for_a_while(self):
-        silent = [self.connect() for _ in range(30)]
+        silent = [self.connect() for _ in range(100)]
         for client in silent:
             self.assertEqual(self.read_end(client), b"")
         self.assert_done(self.casty("members"), 0, self.node)
