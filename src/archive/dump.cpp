@@ -233,7 +233,8 @@ pending<detail::call_result> page_dumper::ask_for_state(const std::string& id) c
   return std::move(asked).within(dump_timeout);
 }
 
-// Reading changes nothing, so an order that a failover has lost is sent again.
+// Reading changes nothing, so an order that a failover has lost is sent again. If a whole group
+// stays silent, the page fails, because each further group would probably wait just as long.
 task<void> page_dumper::add_states_of(std::vector<std::string> ids) {
   constexpr duration pause = duration::milliseconds(100);
   const auto is_final = [](errc failure) {
@@ -241,6 +242,7 @@ task<void> page_dumper::add_states_of(std::vector<std::string> ids) {
            failure == errc::not_event_sourced || failure == errc::too_large;
   };
   const duration deadline = client_->now() + dump_timeout + dump_timeout;
+  std::ptrdiff_t silent = 0;
   while (!ids.empty()) {
     const std::vector<std::string> asked = std::exchange(ids, {});
     std::deque<pending<detail::call_result>> open;
@@ -251,8 +253,17 @@ task<void> page_dumper::add_states_of(std::vector<std::string> ids) {
       auto waiting = std::move(open.front()).outcome();
       const result<detail::call_result> reply = co_await waiting;
       open.pop_front();
-      const bool has_ended = reply || is_final(reply.error()) || client_->now() >= deadline;
-      has_ended ? take_state(id, reply) : ids.push_back(id);
+      const bool is_silent = !reply && !is_final(reply.error());
+      if (is_silent && client_->now() < deadline) {
+        ids.push_back(id);
+      } else if (is_silent && ++silent == open_states_max) {
+        throw error(errc::unavailable,
+                    "the entities of '" + layout_->type +
+                        "' do not reply, as after a final export; use --events, or see: casty "
+                        "cluster status");
+      } else {
+        take_state(id, reply);
+      }
     }
     if (!ids.empty()) {
       co_await client_->pause(pause);

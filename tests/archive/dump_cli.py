@@ -170,6 +170,15 @@ def a_paused_dump_survives_the_crash_of_its_node(service):
     check(first + rest.result() == expected, "the dump has other lines")
 
 
+def closed_shards_end_a_dump_and_discard_a_late_message(service):
+    end(begin("cluster", "export", "--final", "--yes", str(service.folder / "final.archive")))
+    dump = begin("dump", "bookings", "--states")
+    send("late", "Book", '{"status": "none"}', "--create", status=1, error="may have been applied")
+    end(dump, 1, "do not reply")
+    end(begin("cluster", "resume"))
+    send("late", "Book", '{"status": "none"}', status=1, error="has never stored anything")
+
+
 def odd_ids_and_open_erasures_are_marked(service):
     send(b"a\n\xff", "Book", '{"status": "failed"}', "--create")
     send("2", "Forget")
@@ -181,8 +190,8 @@ def odd_ids_and_open_erasures_are_marked(service):
 
 CASES = [dumps_are_bounded_and_fail_no_request, the_manual_finds_and_corrects_failures,
          mistakes_change_nothing, parallel_corrections_get_their_outcomes,
-         a_dump_ends_with_its_reader, odd_ids_and_open_erasures_are_marked,
-         a_paused_dump_survives_the_crash_of_its_node]
+         a_dump_ends_with_its_reader, closed_shards_end_a_dump_and_discard_a_late_message,
+         odd_ids_and_open_erasures_are_marked, a_paused_dump_survives_the_crash_of_its_node]
 
 if __name__ == "__main__":
     with contextlib.ExitStack() as resources:

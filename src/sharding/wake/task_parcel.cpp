@@ -67,12 +67,19 @@ class task_parcel final : public shard_parcel {
         sealers_(sealers),
         shard_actor_(shard_actor) {
     is_repeated = true;
-    is_quiet = !task_->is_queued_work() && !is_publication() &&
-               (order() == nullptr || !order()->sends_message());
+    const bool sends_message = order() != nullptr && order()->sends_message();
+    is_quiet = !task_->is_queued_work() && !is_publication() && !sends_message;
+    if (sends_message) {
+      deadline_ = now() + order_timeout;
+    }
   }
 
   [[nodiscard]] const std::string& entity() const noexcept override { return entity_; }
   void deliver(const actor_handle& entity) override {
+    if (is_late()) {
+      task_->fail(errc::timeout);
+      return;
+    }
     const bool is_dumped = order() != nullptr && order()->reads_state();
     is_publication() ? post_publication(entity, *task_, sealers_)
                      : detail::post_task(entity, std::move(task_));
@@ -86,6 +93,10 @@ class task_parcel final : public shard_parcel {
     return sizeof(*task_) + detail::heap_bytes(task_->content);
   }
   void send(const actor_handle& peer) override {
+    if (is_late()) {
+      task_->fail(errc::timeout);
+      return;
+    }
     std::optional<std::string> content = detail::to_wire(std::move(task_->content));
     if (!content) {
       return;
@@ -115,11 +126,15 @@ class task_parcel final : public shard_parcel {
   [[nodiscard]] bool is_publication() const noexcept {
     return task_->is<detail::publication_task>();
   }
+  [[nodiscard]] duration now() const { return detail::system_of(shard_actor_.actor)->now(); }
+  // A shard can stay closed for hours. A correction must not arrive long after its command ended.
+  [[nodiscard]] bool is_late() const { return deadline_ && now() > *deadline_; }
 
   std::string entity_;
   std::shared_ptr<detail::open_task> task_;
   const detail::message_sealer* sealers_;
   actor_handle shard_actor_;
+  std::optional<duration> deadline_;  // only for the message of an operator
 };
 
 std::string address_of_origin(const shard_runner& runner, std::uint64_t origin) {

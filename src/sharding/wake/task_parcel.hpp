@@ -9,6 +9,9 @@
 
 namespace casty::sharding {
 
+/// How long the command of an operator waits for its entity.
+inline constexpr duration order_timeout = duration::seconds(20);
+
 /// Passes a task to the shard actor of its entity on this node. It may be lost, and then fails or
 /// times out without a dead letter. Wake-ups and receipts do not leave the node.
 void send_task(const detail::actor_handle& shard_actor, std::string entity,

@@ -15,7 +15,6 @@ namespace casty::cluster {
 
 namespace {
 
-constexpr duration work_order_timeout = duration::seconds(20);
 constexpr unsigned attempts_max = 5;
 
 std::string text_of_failed_order(errc failure) {
@@ -64,7 +63,7 @@ future<detail::call_result> post_order(detail::system_services* system,
   auto asked = detail::ask_access::make<future<detail::call_result>>(block);
   sharding::send_task(
       shard, id, {std::move(order), {}, detail::reply_access::make<detail::call_result>(block)});
-  return std::move(asked).within(work_order_timeout);
+  return std::move(asked).within(sharding::order_timeout);
 }
 
 // An entity whose start fails leaves the order in its mailbox. Its shard then knows the reason.
