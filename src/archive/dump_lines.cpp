@@ -8,6 +8,7 @@
 #include "persistence/commit_times.hpp"
 #include "persistence/current_failure.hpp"
 #include "runtime/services/printable_text.hpp"
+#include "wire/field_plan.hpp"
 #include "wire/json_writer.hpp"
 
 namespace casty::archive {
@@ -46,6 +47,14 @@ const dump_lines::conversion& dump_lines::conversion_for(const stored_type& type
     add_note("This node lacks the field names of " + made.name + ", version " +
              std::to_string(label.version) + ", so structs appear as arrays." +
              (names_.empty() ? " Only a node that calls host for the type has its names." : ""));
+  }
+  if (made.has_names && made.upcast == nullptr) {
+    const wire::field_plan plan(known->label->description, label.description,
+                                wire::detail::origin::storage);
+    if (!plan.missing_field().empty()) {
+      add_note("Older values lack " + plan.missing_field() +
+               ". Your program applies its default, but a query sees null.");
+    }
   }
   return made;
 }

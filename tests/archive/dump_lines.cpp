@@ -13,6 +13,10 @@ namespace dump_lines_test {
 struct PaidInEuros {
   int euros;
 };
+struct PaidWithFee {
+  int euros;
+  int fee = 1;
+};
 struct Paid {
   std::string note;
   int cents;
@@ -30,6 +34,10 @@ struct Sealed {
 
 template <>
 struct casty::schema<dump_lines_test::PaidInEuros> {
+  static constexpr std::string_view name = "Paid";
+};
+template <>
+struct casty::schema<dump_lines_test::PaidWithFee> {
   static constexpr std::string_view name = "Paid";
 };
 template <>
@@ -66,6 +74,14 @@ TEST_CASE("archive/dump_lines: an earlier version is upcast, and a later one has
   CHECK(earlier.notes.empty());
   CHECK(later.lines.ends_with("[\"new\",1]}\n"));
   CHECK(later.notes.size() == 1);
+}
+
+TEST_CASE("archive/dump_lines: an event that lacks an added field gives a note") {
+  const auto earlier = page_with<PaidWithFee>(stored_value::of(PaidInEuros{2}));
+
+  CHECK(earlier.lines.ends_with("{\"euros\":2}}\n"));
+  CHECK(earlier.notes.at(0).starts_with("Older values lack field 2 of Paid."));
+  CHECK(page_with<PaidWithFee>(stored_value::of(PaidWithFee{2})).notes.empty());
 }
 
 TEST_CASE("archive/dump_lines: any bytes give one line of JSON, with the exact id") {
