@@ -128,6 +128,7 @@ def mistakes_change_nothing(service):
     send("117", "Correct", "{}", status=1, error='"/status": the field is missing')
     send("117", "Correct", "[1, 2]", status=1, error="an object")
     send("117", "Follow", status=1, error='"/follower" has no JSON form')
+    send("117", "Move", '{"seat": [{"number": 1}, 2], "fee": 3}', status=1, error="no JSON form")
     send("117", "Note", status=1, error="crm::Note, mail::Note")
     send("117", "crm::Note", json.dumps({"text": "x" * 60_000}), error="has stored nothing")
     send("117", "crm::Note", json.dumps({"text": "x" * 70_000}), status=2, error="64 KiB")

@@ -27,7 +27,10 @@ struct Forget {};
 struct Follow { casty::actor_ref<Forget> follower; };
 namespace crm { struct Note { std::string text; }; }
 namespace mail { struct Note { std::string text; }; }
-struct Booking : casty::protocol<Book, Correct, Forget, Follow, crm::Note, mail::Note> {};
+struct Seat { int number; };
+template <class Archive> void serialize(Archive& to, std::pair<Seat, int>& seat) { to(seat.first); }
+struct Move { std::pair<Seat, int> seat; int fee; };
+struct Booking : casty::protocol<Book, Correct, Forget, Follow, Move, crm::Note, mail::Note> {};
 struct Became { Status status; std::string note; };
 struct BookingState { Status status = Status::none; std::string note = {}; };
 // clang-format on

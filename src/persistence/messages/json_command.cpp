@@ -108,6 +108,10 @@ void json_command::decode(std::string_view json, message_readers readers,
   wire::input_archive archive;
   archive.begin(std::as_bytes(std::span(bytes)), wire::missing_fields::marked, &reply_->resolver());
   message_ = {readers[position_].make(archive), readers[position_].destroy};
+  // A schema does not show that the program has its own function for a standard type.
+  reject_if(archive.bytes().left() != 0,
+            "a function for cereal gives the message other bytes than its schema states, so it has "
+            "no JSON form; send the message from a program");
 }
 
 // A verdict has the bytes of a variant: the number of its alternative, and then the value.
