@@ -21,12 +21,18 @@ std::string_view word_for_rule(const detail::locked_route& route) noexcept {
 }
 
 // Empty if the schema determines the JSON.
-std::string_view json_type_of(const form& type) noexcept {
+std::string_view json_type_of(const form& type, const detail::locked_route& route) noexcept {
+  if (type.kind == form_kind::reply && type.parts.front()->kind == form_kind::variant) {
+    return route.replies_with_variant ? "variant" : "verdict";
+  }
   if (type.node->kind == schema_kind::map) {
     return type.kind == form_kind::object ? "object" : "array";
   }
   if (type.is_array()) {
     return type.kind == form_kind::c_string ? "string" : "array";
+  }
+  if (type.node->kind == schema_kind::list && type.parts.front()->node->size == 1) {
+    return type.kind == form_kind::bytes ? "string" : "array";
   }
   if (type.node->text.starts_with("enum<")) {
     return type.kind == form_kind::integer ? "number" : "string";
@@ -34,13 +40,14 @@ std::string_view json_type_of(const form& type) noexcept {
   return {};
 }
 
-void add_json_lines(std::set<std::string>& lines, const form& type, const std::string& key) {
-  if (!json_type_of(type).empty()) {
-    lines.insert((key + ' ').append(json_type_of(type)) + '\n');
+void add_json_lines(std::set<std::string>& lines, const form& type, const std::string& key,
+                    const detail::locked_route& route) {
+  if (const std::string_view word = json_type_of(type, route); !word.empty()) {
+    lines.insert((key + ' ').append(word) + '\n');
   }
   for (std::size_t at = 0; at < type.parts.size(); ++at) {
     if (type.node->parts[at]->kind != schema_kind::recursion) {
-      add_json_lines(lines, *type.parts[at], key_of_part(key, at));
+      add_json_lines(lines, *type.parts[at], key_of_part(key, at), route);
     }
   }
 }
@@ -103,7 +110,7 @@ class json_comparison {
 
   void compare_json_types(const form& type, const place& where) {
     const auto line = lock_->json.find(std::string(json_prefix) + where.key);
-    const std::string own(json_type_of(type));
+    const std::string own(json_type_of(type, *route_));
     if (!own.empty() && line != lock_->json.end() && line->second != own) {
       refuse("the JSON of " + std::string(type.label) + " has the type " + own + " here, and " +
              std::string(line->second) + " there");
@@ -184,7 +191,7 @@ std::set<std::string> json_lines_of(const detail::locked_route& route) {
     }
   }
   std::set<std::string> lines{line + '\n'};
-  add_json_lines(lines, *request, key);
+  add_json_lines(lines, *request, key, route);
   return lines;
 }
 

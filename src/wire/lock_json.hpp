@@ -2,8 +2,8 @@
 /// Finds the changes of an exposed request or of its reply that break existing HTTP callers.
 ///
 /// The lock has a `#json` line for each exposed request. Its words are `plain`, or `defaults` and
-/// the fields that get their initializers. Each enum, map and array in it has another line, because
-/// its schema allows two forms of JSON.
+/// the fields that get their initializers. A part whose schema allows two forms of JSON has another
+/// line: an enum, a map, an array, a list of bytes, or a reply that is a variant or a verdict.
 #pragma once
 
 #include <set>

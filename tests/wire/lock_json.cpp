@@ -32,6 +32,7 @@ template <class Part> struct Takes { std::vector<Part> parts; Done reply_to; };
 template <class Part> struct Gives { casty::reply_to<Part> reply_to; };
 struct Other { Done reply_to; };
 
+struct Grade { std::uint8_t points; };
 struct Line { int item; };
 struct CountedLine { int item; int count = 1; };
 struct LimitedLine { int item; std::optional<int> limit = 1; };
@@ -49,6 +50,12 @@ struct AsLine { static constexpr std::string_view name = "Line"; };
 }  // namespace lock_json_test
 
 using namespace lock_json_test;
+
+template <>
+struct casty::stored_as<Grade> {
+  static std::uint8_t to_stored(const Grade& grade) { return grade.points; }
+  static Grade from_stored(std::uint8_t points) { return {points}; }
+};
 
 // clang-format off
 template <> struct casty::schema<Released> : AsPlace {};
@@ -120,6 +127,15 @@ TEST_CASE("wire/lock_json: the same schema with other JSON is broken") {
   CHECK(finding_for<exposed<Gives<std::multimap<std::string, int>>>>(map).starts_with("broken"));
   CHECK(finding_for<exposed<Gives<Status>>>(number) ==
         "broken: the JSON of Status has the type string here, and number there");
+}
+
+TEST_CASE("wire/lock_json: a variant cannot become a verdict, and base64 cannot become an array") {
+  const std::string variant = wire::schema_lock<exposed<Gives<std::variant<int, Status>>>>();
+  const std::string bytes = wire::schema_lock<exposed<Takes<std::uint8_t>>>();
+
+  CHECK(finding_for<exposed<Gives<casty::verdict<int, Status>>>>(variant) ==
+        "broken: the JSON of reply has the type verdict here, and variant there");
+  CHECK(finding_for<exposed<Takes<Grade>>>(bytes).ends_with("array here, and string there"));
 }
 
 TEST_CASE("wire/lock_json: a route or a default can come, but cannot go") {
