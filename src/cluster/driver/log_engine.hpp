@@ -99,6 +99,8 @@ class log_engine {
   virtual void set_timing(const cluster_timing& /*agreed*/) {}
   /// The next incarnation continues this log, if it is stored.
   virtual void keep_log() {}
+  /// @cost  Applies the rest of the log to a copy of the state.
+  [[nodiscard]] virtual log_read read_unapplied() const { return {}; }
   /// Call it after each change of the status.
   virtual void review_voters() {}
   /// The next restarts do not count as `opened_log::term_left_alone`.

@@ -488,9 +488,15 @@ void membership_driver::note_log_status() {
   relay_later();
   log_changed status = engine_->status();
   if (fields(status) != fields(log_status_)) {
+    // Only a leader changes the entries, so they are read once after the start or after its loss.
+    const bool has_new_entries = log_status_.leader != 0 || log_status_.voters.empty();
     log_status_ = status;
     engine_->review_voters();
     step(std::move(status));
+    if (has_new_entries && log_status_.leader == 0 && !has_store() && core_->self() == 0 &&
+        core_->state() != nullptr) {
+      step(engine_->read_unapplied());
+    }
   }
 }
 

@@ -25,6 +25,22 @@ bool is_only_voter(const consensus::stored_log& stored) {
   return *voters == consensus::log_ids{stored.identity.id};
 }
 
+// Applies the later entries, whether they are committed or not. Returns the nodes that they admit.
+std::vector<node_incarnation> apply_rest(cluster_state& state, const consensus::raft_log& entries) {
+  std::vector<node_incarnation> admitted;
+  const std::uint64_t applied = std::max(state.get().index, entries.saved().index);
+  for (std::uint64_t index = applied + 1; index <= entries.last_index(); ++index) {
+    const consensus::entry& each = entries.at(index);
+    if (each.kind == consensus::entry_kind::command) {
+      state.apply(index, decode_command(*each.data));
+    }
+    if (const member* const added = state.find(index)) {
+      admitted.push_back(identity(added->node));
+    }
+  }
+  return admitted;
+}
+
 consensus::raft_timing raft_timing_of(const cluster_timing& timing) {
   return {.election_timeout_min = timing.election_timeout,
           .election_timeout_max = timing.election_timeout * 3 / 2,
@@ -186,6 +202,19 @@ log_changed raft_engine::status() const {
           .keeps_voters = log_->core().keeps_voters()};
 }
 
+log_read raft_engine::read_unapplied() const try {
+  cluster_state state = *driver_.last_core().state();
+  const consensus::raft_log& entries = log_->core().log();
+  log_read read{apply_rest(state, entries)};
+  std::erase_if(read.admitted, [&](const node_incarnation& each) {
+    return state.find_log(each.log_id) == nullptr &&
+           std::ranges::count(entries.voters(), each.log_id) == 0;
+  });
+  return read;
+} catch (const error&) {
+  return {};  // a later version wrote a command
+}
+
 const member* raft_engine::member_of(consensus::log_id log) const noexcept {
   const cluster_state* const state = driver_.last_core().state();
   return state == nullptr ? nullptr : state->find_log(log);
@@ -202,13 +231,7 @@ bool raft_engine::can_take_over() const noexcept {
 bool raft_engine::take_over() {
   cluster_state state = *driver_.last_core().state();
   const consensus::raft_log& entries = log_->core().log();
-  const std::uint64_t applied = std::max(state.get().index, entries.saved().index);
-  for (std::uint64_t index = applied + 1; index <= entries.last_index(); ++index) {
-    const consensus::entry& each = entries.at(index);
-    if (each.kind == consensus::entry_kind::command) {
-      state.apply(index, decode_command(*each.data));
-    }
-  }
+  apply_rest(state, entries);
   if (state.find_log(log_id_) == nullptr) {
     return false;
   }

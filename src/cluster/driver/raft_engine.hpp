@@ -40,6 +40,7 @@ class raft_engine final : public log_engine, private consensus::raft_host {
                byte_view message) override;
   void set_timing(const cluster_timing& agreed) override;
   void keep_log() override { keeps_log_ = log_ != nullptr || stored_.has_value(); }
+  [[nodiscard]] log_read read_unapplied() const override;
   void review_voters() override;
   void forget_other_voters() override { keep({false, note_.debts}); }
   void keep_debts(const std::string& text) override { keep({note_.had_other_voters, text}); }

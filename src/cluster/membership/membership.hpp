@@ -85,6 +85,10 @@ struct log_changed {
   bool is_cut_off = false;                 // from the store, or from new entries by its own disk
   bool keeps_voters = false;               // see `raft_core::keeps_voters`
 };
+/// A node that is not a member, and has no leader, has read the entries that it cannot apply yet.
+struct log_read {
+  std::vector<node_incarnation> admitted;  // by them, and still members or voters after them
+};
 struct committed {
   std::uint64_t index;
   byte_view command;
@@ -134,7 +138,7 @@ using membership_event =
     std::variant<tick, membership_message, connection_refused, incarnation_met, log_contacted,
                  log_changed, committed, term_started, restored, proposal_failed, change_requested,
                  record_written, leave_requested, removal_requested, leave_delayed,
-                 roll_call_requested, clock_message>;
+                 roll_call_requested, clock_message, log_read>;
 
 // Outputs.
 
@@ -270,6 +274,7 @@ class membership {
   void handle(const incarnation_met& event);
   void handle(const log_contacted& event);
   void handle(const log_changed& event);
+  void handle(const log_read& event) { quorum_.set_unapplied(event.admitted); }
   void handle(const committed& event);
   void handle(const term_started& event);
   void handle(const restored& event);

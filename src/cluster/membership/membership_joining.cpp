@@ -194,6 +194,9 @@ std::set<std::string> membership::possible_members() const {
   for (const auto& [id, each] : state_->members()) {
     addresses.insert(each.node.address);
   }
+  for (const node_incarnation& each : quorum_.unapplied()) {
+    addresses.insert(each.address);
+  }
   addresses.insert(contact_);
   addresses.erase(settings_.self.address);
   addresses.erase("");
@@ -300,6 +303,8 @@ void membership::receive(const node_incarnation& from, const introduction& recei
     compare_members(from, received.founders);
     return;
   }
+  // A node that was admitted here, but received no entry, has the same log id in its next cluster.
+  quorum_.node_heard(now_, from, true, false);
   const int order = compare_clusters(introduce(), received);
   if (order > 0 && received.has_leader) {
     end(end_reason::gave_up, duration());

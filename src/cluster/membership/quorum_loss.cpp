@@ -20,11 +20,21 @@ void quorum_loss::add_members(const cluster_state& state) {
   }
 }
 
+void quorum_loss::set_unapplied(const std::vector<node_incarnation>& admitted) {
+  unapplied_ = admitted;
+  for (const node_incarnation& each : admitted) {
+    logs_[each.log_id] = each;
+  }
+}
+
 void quorum_loss::forget_others(const cluster_state& state,
                                 const std::vector<std::uint64_t>& voters) {
   std::set<std::uint64_t> needed(voters.begin(), voters.end());
   for (const auto& [id, each] : state.members()) {
     needed.insert(each.node.log_id);
+  }
+  for (const node_incarnation& each : unapplied_) {
+    needed.insert(each.log_id);
   }
   const auto is_old = [&](std::uint64_t log) {
     return !needed.contains(log) && !needed_.contains(log);
@@ -98,12 +108,14 @@ bool quorum_loss::is_ready(duration now, const std::vector<std::uint64_t>& voter
 
 bool quorum_loss::may_give_up(duration now, const std::vector<std::uint64_t>& voters,
                               const cluster_state& state, const std::string& own_address) const {
-  return is_ready(now, voters) && std::ranges::all_of(state.members(), [&](const auto& each) {
-           const node_incarnation node = identity(each.second.node);
-           const auto last = heard_.find(node.log_id);
-           return node.address == own_address || is_replaced(node) ||
-                  (last != heard_.end() && now - last->second.ready_at < answer_current_for);
-         });
+  const auto agrees = [&](const node_incarnation& node) {
+    const auto last = heard_.find(node.log_id);
+    return node.address == own_address || is_replaced(node) ||
+           (last != heard_.end() && now - last->second.ready_at < answer_current_for);
+  };
+  return is_ready(now, voters) && std::ranges::all_of(unapplied_, agrees) &&
+         std::ranges::all_of(state.members(),
+                             [&](const auto& each) { return agrees(identity(each.second.node)); });
 }
 
 }  // namespace casty::cluster

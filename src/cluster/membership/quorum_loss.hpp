@@ -22,6 +22,12 @@ namespace casty::cluster {
 class quorum_loss {
  public:
   void add_members(const cluster_state& state);
+  /// After a restart, the state is the last snapshot until a leader commits the later entries. The
+  /// nodes that these entries admit count as members, too, until `joined`.
+  void set_unapplied(const std::vector<node_incarnation>& admitted);
+  [[nodiscard]] const std::vector<node_incarnation>& unapplied() const noexcept {
+    return unapplied_;
+  }
   /// Forgets nodes that were neither members nor voters, now and at the last call. Call it once a
   /// minute: a voter may return to the list when the log is truncated.
   ///
@@ -33,7 +39,10 @@ class quorum_loss {
   }
   /// This node has become a member, and so has applied the admission of all voters that are still
   /// members. From now on, an unknown voter is a former member, which can never lead again.
-  void joined() noexcept { has_joined_ = true; }
+  void joined() noexcept {
+    has_joined_ = true;
+    unapplied_.clear();
+  }
   /// The newest incarnation that was met at an address; 0 if there is none.
   [[nodiscard]] std::uint64_t newest_at(const std::string& address) const {
     const auto found = newest_.find(address);
@@ -75,6 +84,7 @@ class quorum_loss {
   [[nodiscard]] bool is_replaced(const node_incarnation& node) const;
 
   bool has_joined_ = false;
+  std::vector<node_incarnation> unapplied_;
   member_id last_member_ = 0;                       // of those in `logs_`
   std::set<std::uint64_t> needed_;                  // at the last call of `forget_others`
   std::map<std::uint64_t, node_incarnation> logs_;  // of all members so far

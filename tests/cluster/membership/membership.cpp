@@ -8,6 +8,7 @@
 #include <doctest/doctest.h>
 
 #include "support/membership_world.hpp"
+#include "support/stepped_member.hpp"
 
 namespace {
 
@@ -359,6 +360,23 @@ TEST_CASE("cluster/membership: a peer cannot speak for a founder") {
   founder.step(duration(), membership_message{caller, "two:1", 0, forged});
 
   CHECK(founder.missing_founders() == std::vector<std::string>{"one:1"});
+}
+
+TEST_CASE("cluster/membership: a member that is in another cluster does not keep a lost one") {
+  support::stepped_member first;
+  (void)first.join();
+  (void)first.step(log_changed{.term = 1, .voters = {2}});
+  (void)first.step(incarnation_met{{"node2:1", 2, 4}});  // the only voter has a new log
+  for (int each = 0; each < 30; ++each) {
+    REQUIRE_FALSE(first.step(tick{}).ended);
+  }
+
+  bool has_ended = false;
+  for (int each = 0; each < 5 && !has_ended; ++each) {
+    has_ended = first.receive(3, introduction{.cluster_id = 8}).ended.has_value();
+  }
+
+  CHECK(has_ended);
 }
 
 }  // namespace

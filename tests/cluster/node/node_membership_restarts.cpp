@@ -125,6 +125,55 @@ TEST_CASE("cluster/node_membership: two nodes keep their logs while their disks 
   }
 }
 
+// The node returns with a new log, whose admission is in no snapshot.
+void remove_and_readmit(simulation::cluster& c, unsigned node) {
+  c.partition({node});
+  c.run_for(duration::seconds(10));
+  c.heal();
+  await_cluster(c);
+  c.run_for(duration::seconds(3));  // until it votes
+}
+
+TEST_CASE("cluster/node_membership: a restarted node notices that later voters lost their logs") {
+  for (unsigned seed = 1; seed <= 3; ++seed) {
+    (void)simulation::run(stored_options(seed), host_shards, [](simulation::cluster& c) {
+      await_cluster(c);
+      remove_and_readmit(c, 2);
+
+      c[0].set_disk(simulation::disk_state::failing);
+      c[2].set_disk(simulation::disk_state::failing);
+      c[1].kill();
+      c.run_for(duration::seconds(10));
+      c.heal();
+
+      await_cluster(c);
+    });
+  }
+}
+
+TEST_CASE("cluster/node_membership: a restarted node keeps its log while a later member is away") {
+  simulation::options options = stored_options(1);
+  options.nodes = 4;
+  (void)simulation::run(options, host_shards, [](simulation::cluster& c) {
+    await_cluster(c);
+    c.partition({3});
+    for (unsigned each = 0; each < 3; ++each) {
+      c[each].kill();
+    }
+    c[1].wipe_disk();
+    c[2].wipe_disk();
+
+    for (unsigned each = 0; each < 3; ++each) {
+      c[each].start();
+    }
+    c.run_for(duration::seconds(150));
+
+    CHECK(c[0].system().members().empty());
+    c.heal();
+    await_cluster(c);
+  });
+}
+
 TEST_CASE("cluster/node_membership: a command that cannot be split fails, and is logged") {
   support::recorded_log log;
 
