@@ -79,7 +79,10 @@ TEST_CASE("sharding/crash_suspicion: a request ends after two crashes, and later
 }
 
 TEST_CASE("sharding/crash_suspicion: requests that were open in the same crashes succeed") {
-  for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+  // If the random pauses leave the culprit alone in the second crash, there is no third one.
+  int runs_with_several_suspects = 0;
+  for (std::uint64_t seed = 1; runs_with_several_suspects < 3; ++seed) {
+    REQUIRE(seed <= 12);
     CAPTURE(seed);
     faulty_tills t(seed);
     t.hosted.num_shards = 12;
@@ -92,7 +95,9 @@ TEST_CASE("sharding/crash_suspicion: requests that were open in the same crashes
 
       run_with_repairs(c, 2s, 25);
 
-      CHECK(t.faults == 3);
+      CHECK(t.faults >= 2);
+      CHECK(t.faults <= 3);
+      runs_with_several_suspects += t.faults == 3 ? 1 : 0;
       for (int order = 0; order < 100; ++order) {
         CHECK(replies.at(order).wait().has_value() == (order != bad_order));
       }
