@@ -97,8 +97,8 @@ TEST_CASE_FIXTURE(stream_files,
   const auto plain_part = [this] {
     return casty::sqlite::database(path, nullptr)
         .text(
-            "SELECT replace(group_concat(sql), ' checksum INTEGER,', '') || "
-            "(SELECT count(*) FROM events) || "
+            "SELECT replace(replace(group_concat(sql), ' checksum INTEGER,', ''), "
+            "' committed_at INTEGER,', '') || (SELECT count(*) FROM events) || "
             "(SELECT * FROM pragma_user_version) || (SELECT * FROM pragma_application_id) "
             "FROM sqlite_schema WHERE tbl_name NOT GLOB 'stream_*' AND tbl_name <> 'index_sums'");
   };
