@@ -42,7 +42,7 @@ std::size_t find_with_port(const std::string& text, const std::string& words) {
 
 // The owner of a shard writes this advice, and may be another node.
 void remove_forget_advice(std::string& text, const std::string& address) {
-  const std::string advice = " gone for good, run: casty cluster forget " + address;
+  const std::string advice = ", run: casty cluster forget " + address;
   const std::size_t at = find_with_port(text, advice);
   const std::size_t begin = text.rfind(", or, ", at);
   if (at != std::string::npos && begin != std::string::npos) {
@@ -60,6 +60,18 @@ std::string advice_on_missing(const net::link_problems& problems,
   const net::link_problems refusals = refusals_among(named);
   return refusals.empty() ? link_reasons(named) + ' ' + if_gone
                           : link_reasons(refusals) + ' ' + refusal_remedy;
+}
+
+std::string without_forget_advice(const net::link_problems& problems, std::string text) {
+  net::link_problems named;
+  for (const auto& each : refusals_among(problems)) {
+    const std::size_t length = text.size();
+    remove_forget_advice(text, each.first);
+    if (text.size() != length) {
+      named.insert(each);
+    }
+  }
+  return named.empty() ? text : text + link_reasons(named) + ' ' + refusal_remedy;
 }
 
 void explain_links(const net::link_problems& problems, std::vector<observe::finding>& findings) {

@@ -28,6 +28,15 @@ TEST_CASE("cluster/link_findings: only a node that refuses loses the advice to f
   CHECK(findings[3].text == "Nobody reaches a:12. No connection to a:12: no route.");
 }
 
+TEST_CASE("cluster/link_findings: a waiting text gives the refusal in place of forget") {
+  using casty::cluster::without_forget_advice;
+  const std::string text = "Start it, or, if it has no data, run: casty cluster forget a:1.";
+
+  CHECK(without_forget_advice({{"a:1", {"expired", true}}}, text)
+            .starts_with("Start it. No connection to a:1: expired. A node that replies"));
+  CHECK(without_forget_advice({{"a:1", {"no route"}}, {"b:1", {"expired", true}}}, text) == text);
+}
+
 TEST_CASE("cluster/link_findings: a take-over is advised only when no missing voter replies") {
   simulation::options options = support::three_founders(1);
   options.length = {};
