@@ -79,7 +79,7 @@ task<void> source_copier::copy_entities(export_source& source) {
     std::string previous = names.back();
     auto copying = copy_named(source, std::move(names));
     co_await copying;
-    on_progress_({"copying snapshots", archive_->digests().entities.count});
+    on_progress_({"copying entities", archive_->digests().entities.count});
     names = co_await names_after(*client_, source.part, std::move(previous));
   }
 }

@@ -24,7 +24,9 @@
 namespace casty {
 
 json_error::json_error(const std::string& pointer, const std::string& reason)
-    : error(errc::bad_argument, "the JSON is wrong at " + wire::in_quotes(pointer) + ": " + reason),
+    : error(errc::bad_argument, "the JSON is wrong" +
+                                    (pointer.empty() ? "" : " at " + wire::in_quotes(pointer)) +
+                                    ": " + reason),
       texts_(std::make_shared<const std::array<std::string, 2>>(std::array{pointer, reason})) {}
 
 namespace wire {

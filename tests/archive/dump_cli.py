@@ -109,6 +109,9 @@ def the_manual_finds_and_corrects_failures(service):
     for query in (by_state, by_day, by_sql):
         found = service.shell(query.replace("2027-01-02", "20"))
         check(sorted(found.split()) == FAILED, f"{query} has found {found[:200]}")
+    in_namespace = by_day.replace("--events |", "--events | sed s/Became/hotel::Became/ |")
+    check(sorted(service.shell(in_namespace.replace("2027-01-02", "20")).split()) == FAILED,
+          "the filter misses events in a namespace")
     check(service.shell(single.strip() + " --yes") == '"confirmed"\n', "the reply is missing")
     (service.folder / "failed.txt").write_text("\n".join(FAILED[-9:]) + "\n")
     service.shell(several)
@@ -122,6 +125,11 @@ def mistakes_change_nothing(service):
     end(begin("entity", "bookings", "117", "--send", "Correct", wanted), 2, "with --yes")
     end(begin("entity", "bookings", "117", wanted), 2, "--send")
     end(begin("entity", "booking", "117", "--send", "Forget", "--yes"), 1, "nothing was changed")
+    end(begin("entity", "booking", "117", "--send", "Forget", "--yes"), 1, "it has: bookings")
+    end(begin("entity", "bookings", "117", "--send", "Correct", wanted), 2, wanted)
+    send("117", "Correct", "{status:", "none}", status=2, error="single quotes")
+    send("117", "Correct", "{status:none}", status=1, error="single quotes")
+    send("117", "Correct", "7", status=1, error="the JSON is wrong: ")
     end(begin("dump", "bookings"), 2, "--events or --states")
     end(begin("dump", "booking", "--events"), 1, "has no type")
     end(begin("journal", "tail"), 1, "casty dump TYPE --events")

@@ -139,10 +139,12 @@ class Members(CliTest):
         rows = [re.split(r"  +", line) for line in done.stdout.splitlines()[2:]]
         self.assertEqual(rows[0], ["MEMBER", "ROLES", "VERSION", "STATUS", "REACHABLE", "VOTES", "LEADS"])
         self.assertEqual([row[0] for row in rows[1:]], addresses_of(status))
+        ids = {each["address"]: each["id"] for each in status["members"]}
         for row in rows[1:]:
+            bound = "at least " if ids[row[0]] < ids[nodes[1]] else ""
             self.assertEqual(row[1], "worker")
             self.assertEqual(row[2], "-")
-            self.assertRegex(row[3], r"^up for \d+ (s|min)$")
+            self.assertRegex(row[3], rf"^up for {bound}\d+ (s|min)$")
             self.assertEqual(row[4:6], ["yes", "yes"])
         leading = [row[0] for row in rows[1:] if row[6] == "yes"]
 
@@ -357,7 +359,7 @@ class Choice(CliTest):
 
         self.start(second, [second])
         self.wait_for(second, lambda status: is_whole(status, [second]))
-        self.assert_done(self.casty("members"), 2, "--node", first, second)
+        self.assert_done(self.casty("members"), 2, "--node", f"{first} (cluster bank)", second)
 
     def test_any_member_of_a_cluster_describes_it(self):
         nodes = self.addresses(3)

@@ -196,7 +196,9 @@ class Transfers(ServiceTest):
         self.assertRegex(printed, "(?s)^imported entities.*casty cluster resume")
         model.check(target)
         wait_until("the status has the pause", shows_pause)
-        target.casty("cluster", "resume")
+        shown = target.casty("entity", "accounts", "0", "--work")
+        self.assertIn("An import has paused", shown.stderr)
+        self.assertIn("projections run", target.casty("cluster", "resume").stdout)
         wait_until("the pause ends", lambda: not shows_pause())
 
     def piped(self, service, *words, **streams):

@@ -37,6 +37,7 @@ class parser {
   }
 
   std::optional<arguments> parse(std::vector<std::string> words) {
+    const bool sends = std::ranges::count(words, "--send") != 0;
     std::ranges::reverse(words);
     try {
       program_.parse(words);
@@ -46,6 +47,9 @@ class parser {
     } catch (const CLI::CallForHelp&) {
       print(program_.help());
       return std::nullopt;
+    } catch (const CLI::ExtrasError& wrong) {
+      const std::string advice = sends ? "; write the JSON as one argument, in single quotes" : "";
+      throw usage_error(wrong.what() + advice + hint());
     } catch (const CLI::ParseError& wrong) {
       throw usage_error(wrong.what() + hint());
     }

@@ -178,6 +178,7 @@ node_client::node_client(const std::string& address, bool any_member) {
   const std::vector<std::string> paths = sockets_beginning_with(address);
   std::string running;
   std::string silent;
+  std::string with_clusters;
   std::set<std::string> clusters;
   int nodes = 0;
   for (const std::string& path : paths) {
@@ -199,11 +200,16 @@ node_client::node_client(const std::string& address, bool any_member) {
                           : node);
       ++nodes;
       running += (running.empty() ? "" : ", ") + node;
+      with_clusters += (nodes == 1 ? "" : ", ") + node + " (cluster " +
+                       json::value_to<std::string>(status.at("cluster")) + ')';
     } catch (const no_cluster&) {
       continue;
     } catch (const std::exception& failed) {
       silent += std::string("; ") + failed.what();
     }
+  }
+  if (clusters.size() > 1) {
+    running = with_clusters;
   }
   if (running.empty()) {
     throw std::runtime_error("no node of this user runs on this machine as a member of a cluster" +

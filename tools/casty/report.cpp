@@ -46,7 +46,11 @@ std::string utc_text(const json::value& unix_seconds) {
   return {written.data(), std::strftime(written.data(), written.size(), "%FT%TZ", &parts)};
 }
 
-row member_row(const json::object& member, const std::string& leader) {
+// A node counts from the moment when it first sees a status. So it has only a lower bound for the
+// members that have joined before it.
+row member_row(const json::object& member, const std::string& leader, const json::object* self) {
+  const bool is_earlier = self != nullptr && json::value_to<std::uint64_t>(member.at("id")) <
+                                                 json::value_to<std::uint64_t>(self->at("id"));
   std::string roles;
   for (const json::value& each : member.at("roles").as_array()) {
     roles += (roles.empty() ? "" : ",") + json::value_to<std::string>(each);
@@ -61,7 +65,8 @@ row member_row(const json::object& member, const std::string& leader) {
   return {address,
           roles.empty() ? "-" : roles,
           version.empty() ? "-" : version,
-          text(member, "status") + " for " + span_text(member.at("status_seconds")),
+          text(member, "status") + (is_earlier ? " for at least " : " for ") +
+              span_text(member.at("status_seconds")),
           reachable,
           member.at("votes").as_bool() ? "yes" : "no",
           address == leader ? "yes" : "no"};
@@ -163,8 +168,9 @@ std::string members_text(const json::object& status) {
   const json::value& leading = status.at("leader");
   const std::string leader = leading.is_null() ? "" : json::value_to<std::string>(leading);
   std::vector<row> rows{{"MEMBER", "ROLES", "VERSION", "STATUS", "REACHABLE", "VOTES", "LEADS"}};
+  const json::object* const self = find_member(status, text(status, "node"));
   for (const json::value& each : status.at("members").as_array()) {
-    rows.push_back(member_row(each.as_object(), leader));
+    rows.push_back(member_row(each.as_object(), leader, self));
   }
   if (const json::value* const missing = status.if_contains("missing")) {  // since release 0.4
     for (const json::value& each : missing->as_array()) {

@@ -4,6 +4,7 @@
 #include <stdexcept>
 #include <string>
 
+#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
 #include "json.hpp"
@@ -76,19 +77,28 @@ std::string outcome_text(const boost::json::value& fields) {
          ". Check the entity with --show before you send it again.";
 }
 
+bool is_valid_json(const std::string& text) {
+  boost::system::error_code failed;
+  (void)boost::json::parse(text, failed);
+  return !failed;
+}
+
 }  // namespace
 
 int send_message(const arguments& asked,
                  void (*confirm)(const arguments& asked, const std::string& plan)) {
   const node_client node(asked.node, true);
   std::string plan;
-  casty::detail::append_printable(plan, "This sends " + asked.message + " to '" + asked.id +
-                                            "' of " + asked.type + " in the cluster " +
-                                            text_at(node.status(), "cluster") + '.');
+  casty::detail::append_printable(
+      plan, "This sends " + asked.message + " to '" + asked.id + "' of " + asked.type +
+                " in the cluster " + text_at(node.status(), "cluster") + ": " + asked.message_json);
   confirm(asked, plan);
   const job_result ended = run_sending(node, asked);
   // The outcome comes first, because printing ends the program if its pipe is closed.
   std::cerr << outcome_text(ended.fields) << '\n';
+  if (text_at(ended.fields, "outcome") == "refused" && !is_valid_json(asked.message_json)) {
+    std::cerr << "If the shell has changed the JSON, put it in single quotes.\n";
+  }
   print_reply(asked, ended);
   return text_at(ended.fields, "outcome") == "done" ? exit_done : exit_failed;
 }

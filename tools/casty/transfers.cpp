@@ -102,7 +102,8 @@ std::string note_lines(const json::value& transfer, const std::string& label) {
 std::string summary_text(const json::value& transfer) {
   const std::string name = text_at(transfer, "command");
   if (name == "resume") {
-    return "No export keeps the shards closed any more, and no work is paused.\n";
+    return "Resumed: paused reminders, deliveries, calls and projections run, and shards that a\n"
+           "final export had closed are open.\n";
   }
   if (name == "plan-drop") {
     return "Nothing was changed.\n";
@@ -176,7 +177,7 @@ std::string transfer_status_text(const json::object& status) {
 }
 
 json::value order_drop(const arguments& asked, const std::string& verb) {
-  const node_client node(asked.node, false);
+  const node_client node(asked.node, true);
   const json::object begun =
       node.send("transfer " + verb + '?' + numbered_parameters("without", asked.excluded) +
                 "type=" + casty::observe::percent_encoded(asked.type));

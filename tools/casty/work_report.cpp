@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <ctime>
+#include <iostream>
 #include <stdexcept>
 #include <string>
 #include <thread>
@@ -111,6 +112,17 @@ int print_entity(const arguments& asked, boost::json::array items) {
   return exit_done;
 }
 
+// Otherwise an overdue item would look stuck.
+void warn_of_pause(const boost::json::object& status) {
+  if (const boost::json::value* const notes = status.if_contains("notes")) {
+    for (const boost::json::value& each : notes->as_array()) {
+      if (each.as_string().starts_with("An import has paused")) {
+        std::cerr << "NOTE " << each.as_string().c_str() << '\n';
+      }
+    }
+  }
+}
+
 // An item is listed in percent-encoding, so its escapes stay.
 std::string encoded_item(const std::string& item) {
   std::string encoded;
@@ -162,10 +174,11 @@ int order_work(const arguments& asked) {
                              : asked.shows_data ? "show"
                              : asked.lists_work ? "list"
                                                 : "retry";
-  const boost::json::array items =
-      await_rows(node_client(asked.node, asked.shows_data || asked.lists_work),
-                 "work ?type=" + percent_encoded(asked.type) + "&id=" + percent_encoded(asked.id) +
-                     "&action=" + action + "&item=" + encoded_item(asked.dropped + asked.retried));
+  const node_client node(asked.node, asked.shows_data || asked.lists_work);
+  warn_of_pause(node.status());
+  const boost::json::array items = await_rows(
+      node, "work ?type=" + percent_encoded(asked.type) + "&id=" + percent_encoded(asked.id) +
+                "&action=" + action + "&item=" + encoded_item(asked.dropped + asked.retried));
   if (asked.shows_data) {
     return print_entity(asked, items);
   }

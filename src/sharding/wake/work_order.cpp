@@ -1,12 +1,14 @@
 // Sends the order of an operator to the owner of its entity.
 #include <span>
 #include <utility>
+#include <vector>
 
 #include "casty/cluster/system.hpp"
 #include "casty/sharding/entity_ref.hpp"
 #include "cluster/services/entity_orders.hpp"
+#include "cluster/services/node_services.hpp"
+#include "cluster/state/list_text.hpp"
 #include "core/error_detail.hpp"
-#include "core/reject_if.hpp"
 #include "sharding/entity_places.hpp"
 #include "sharding/storage/type_storage.hpp"
 #include "sharding/wake/task_parcel.hpp"
@@ -110,9 +112,16 @@ detail::actor_handle shard_for_order(clustered_actor_system& node, const std::st
                                      const std::string& id) {
   detail::check_entity_id(id);
   detail::shard_directory& directory = detail::shards_of(node);
-  const auto storage = sharding::find_storage(directory, type);
-  reject_if(storage == nullptr || storage->layout().is_data,
-            "this node has not spawned the type '" + type + "'");
+  const auto lacks_entities = [&directory](const std::string& name) {
+    const auto storage = sharding::find_storage(directory, name);
+    return storage == nullptr || storage->layout().is_data;
+  };
+  if (lacks_entities(type)) {
+    std::vector<std::string> names = detail::cluster_services_of(node).shards.type_names();
+    std::erase_if(names, lacks_entities);
+    throw error(errc::bad_argument, "this node has not spawned the type '" + type + "'" +
+                                        (names.empty() ? "" : "; it has: " + list_text(names)));
+  }
   return sharding::find_shard_actor(directory, type, id);
 }
 
