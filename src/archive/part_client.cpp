@@ -206,8 +206,10 @@ task<sharding::type_description> part_client::describe(std::string type) {
   co_await survey();
   reject_if(!places_.contains(type) && services_->sessions.view()->self != 0,
             "the cluster has no type '" + type + "'; see: casty cluster shards");
+  reject_if(unused_.is_dropped(type), "the type '" + type + "' was dropped, so it has no data");
   if (unused_.is_dormant(type)) {
-    throw error(errc::unavailable, "no member uses '" + type + "' any more; host it to read it");
+    throw error(errc::unavailable, "no member uses '" + type +
+                                       "' any more; unless it was dropped, host it to read it");
   }
   auto refreshing = call({.type = type, .operation = part_operation::refresh});
   (void)co_await refreshing;

@@ -118,7 +118,14 @@ class storage_visit {
             store.write(erasure_of(description, found->num_shards, order_.action), done);
           });
       (void)co_await erasing;
+      cancel_unused_warning();
     }
+  }
+
+  // See `unused_data::add`.
+  void cancel_unused_warning() const {
+    services_->shards.warn_if_unused(
+        {.types = {{order_.type, order_.type}}, .new_type = order_.type});
   }
 
   void add_store(const streams::store_description& store, bool has_entities) {
@@ -126,6 +133,9 @@ class storage_visit {
     report_.has_copies = report_.has_copies || has_entities || !store.damaged.empty() ||
                          std::ranges::any_of(store.histories, has_history);
     report_.stores.push_back(store.id);
+    for (const auto& [shard, copy] : store.copies) {
+      report_.records += copy.end;
+    }
     for (const cluster::listed_host& each : replication::hosts_in(store.list).hosts) {
       if (each.status >= cluster::host_status::left) {
         report_.hosts[each.address] = each.stores;

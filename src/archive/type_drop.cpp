@@ -62,7 +62,7 @@ class type_drop {
     reject_if(
         hosts.empty() && !client_->places().contains(order_->type),
         "neither the cluster nor its files have a type " + name_ + "; see: casty cluster shards");
-    co_return summary_for(hosts, absent);
+    co_return summary_for(hosts, reports, absent);
   }
 
   task<void> carry_out() {
@@ -128,16 +128,26 @@ class type_drop {
   }
 
   [[nodiscard]] archive_summary summary_for(const std::vector<std::string>& hosts,
+                                            const cluster::storage_reports& reports,
                                             const cluster::node_reasons& absent) const {
+    const auto is_empty = [&](const std::string& host) {
+      return !reports.at(host).has_copies && reports.at(host).records == 0;
+    };
+    const auto with_size = [&](const std::string& host) {
+      return host + " (" + std::to_string(reports.at(host).records) + " records written)";
+    };
     archive_summary summary;
     if (hosts.empty()) {
       summary.notes.push_back("No member has data of " + name_ + " in its storage. If the type " +
                               "had files or a database of its own, delete them yourself: exports " +
                               "do not mention a dropped type.");
+    } else if (order_->only_plans && std::ranges::all_of(hosts, is_empty)) {
+      summary.notes.push_back("The copies of " + name_ + " on " + cluster::list_text(hosts) +
+                              " are already empty.");
     } else if (order_->only_plans) {
       summary.notes.push_back("All entities of " + name_ + " lose their events, snapshots, " +
                               "reminders, open calls and open deliveries for good, on " +
-                              cluster::list_text(hosts) + '.');
+                              cluster::list_text(hosts, with_size) + '.');
       summary.notes.emplace_back(
           "A type or an object of distributed data that the program starts only on demand looks "
           "unused, too. Make sure that the program no longer has it.");

@@ -134,13 +134,16 @@ class Retirement(ServiceTest):
         self.assertIn(f"{shop.addresses[2]} does not reply", refused.stderr)
         shop.restart(["orders"])
         shop.await_dormancy()
-        self.assertIn("for good", shop.casty("cluster", "drop", "coupons", status=2).stderr)
+        plan = self.casty("cluster", "drop", "coupons", status=2).stderr  # without --node
+        self.assertRegex(plan, r"for good.*\([1-9]\d+ records written\)")
         shop.casty("cluster", "export", "unconfirmed", "--skip", "tills", status=1)
 
         shop.drop()
 
         shop.casty("cluster", "export", "next")
         self.assertNotIn("coupons", shop.casty("top").stdout)
+        self.assertIn("already empty", shop.casty("cluster", "drop", "coupons", status=2).stderr)
+        self.assertNotIn("host it", shop.casty("dump", "coupons", "--events", status=1).stderr)
         files = [each for folder in shop.folders for each in folder.glob("bank.db*")]
         wait_until(
             "the bytes are gone",

@@ -46,6 +46,7 @@ struct storage_report {
   std::vector<store_id> stores = {};
   /// The hosts that these stores list, by address, with the stores that were last seen there.
   std::map<std::string, std::vector<store_id>> hosts = {};
+  std::uint64_t records = 0;  // ever written to its copies
 };
 using storage_reports = std::map<std::string, storage_report>;  // by address
 

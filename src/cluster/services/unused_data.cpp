@@ -13,6 +13,13 @@ constexpr duration unused_data_delay = duration::seconds(60);
 }  // namespace
 
 void unused_data::add(found_data found) {
+  // Only a drop lists a type as both found and new. The data that was found earlier is then gone.
+  if (found.types.contains(found.new_type)) {
+    for (found_data& each : waiting_) {
+      each.types.erase(found.new_type);
+    }
+    return;
+  }
   waiting_.push_back(std::move(found));
   if (is_used_here_ && waiting_.back().is_in_database) {
     report(is_used_here_);
@@ -58,7 +65,8 @@ void unused_data::report(const std::function<bool(const std::string&)>& is_used)
     log_.warning(
         "a journal has data under names that this node does not use; if you have renamed a type or "
         "the cluster, its entities begin empty: restore the name, or move the data with casty "
-        "cluster export and casty cluster import (import_options::renamed); see docs/storage.md",
+        "cluster export and casty cluster import (import_options::renamed); see docs/storage.md; "
+        "if you have removed a type for good, delete its data with casty cluster drop",
         {{"found", names}, {"new_types", new_types}});
   }
 }

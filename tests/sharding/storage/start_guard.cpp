@@ -10,6 +10,7 @@
 #include <doctest/doctest.h>
 
 #include "runtime/services/log_sink.hpp"
+#include "support/admin_request.hpp"
 #include "support/recorded_log.hpp"
 #include "support/sharded_accounts.hpp"
 #include "support/simulated_members.hpp"
@@ -236,6 +237,26 @@ TEST_CASE("sharding/storage/start_guard: a renamed type warns once, and a late t
         CHECK(bank.logged("savings new_types") == (is_late ? 0 : 1));
       });
     }
+  }
+}
+
+TEST_CASE("sharding/storage/start_guard: a removed type is reported unless it is dropped") {
+  for (const bool is_dropped : {false, true}) {
+    run_bank(one_node(), [&](changing_bank& bank) {
+      REQUIRE(bank.spawn(0, replicated()) == "");
+      REQUIRE(bank.deposit());
+      bank.run_once(replicated(), "savings");
+      REQUIRE(bank.spawn(0, replicated()) == "");
+      bank.c.run_for(duration::seconds(15));
+
+      if (is_dropped) {
+        (void)support::admin_request(bank.c, 0, "transfer drop?type=savings");
+      }
+      bank.c.run_for(duration::seconds(60));
+
+      CHECK(bank.logged("has erased its copies") == (is_dropped ? 1 : 0));
+      CHECK(bank.logged("its data with casty cluster drop") == (is_dropped ? 0 : 1));
+    });
   }
 }
 
