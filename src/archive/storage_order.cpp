@@ -118,14 +118,8 @@ class storage_visit {
             store.write(erasure_of(description, found->num_shards, order_.action), done);
           });
       (void)co_await erasing;
-      cancel_unused_warning();
+      services_->shards.cancel_unused_warning(order_.type);
     }
-  }
-
-  // See `unused_data::add`.
-  void cancel_unused_warning() const {
-    services_->shards.warn_if_unused(
-        {.types = {{order_.type, order_.type}}, .new_type = order_.type});
   }
 
   void add_store(const streams::store_description& store, bool has_entities) {

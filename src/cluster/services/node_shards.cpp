@@ -136,6 +136,10 @@ void node_shards::warn_if_unused(found_data found) {
   }
 }
 
+void node_shards::cancel_unused_warning(std::string type) {
+  transport_.post([this, type = std::move(type)] { unused_.forget(type); });
+}
+
 void node_shards::survey(std::function<void(placed_types)> done) {
   transport_.post([this, done = std::move(done)] {
     placed_types types;

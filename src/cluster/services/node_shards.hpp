@@ -124,6 +124,7 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   void survey(std::function<void(placed_types)> done);
   /// See `unused_data`.
   void warn_if_unused(found_data found);
+  void cancel_unused_warning(std::string type);
   /// 0 if no member uses the type.
   [[nodiscard]] std::uint32_t num_shards_in_use(const std::string& type);
 

@@ -13,18 +13,17 @@ constexpr duration unused_data_delay = duration::seconds(60);
 }  // namespace
 
 void unused_data::add(found_data found) {
-  // Only a drop lists a type as both found and new. The data that was found earlier is then gone.
-  if (found.types.contains(found.new_type)) {
-    for (found_data& each : waiting_) {
-      each.types.erase(found.new_type);
-    }
-    return;
-  }
   waiting_.push_back(std::move(found));
   if (is_used_here_ && waiting_.back().is_in_database) {
     report(is_used_here_);
   }
   postpone();
+}
+
+void unused_data::forget(const std::string& type) {
+  for (found_data& each : waiting_) {
+    each.types.erase(type);
+  }
 }
 
 void unused_data::postpone() {

@@ -34,6 +34,8 @@ class unused_data {
       : log_(std::move(log)), transport_(transport), is_used_(std::move(is_used)) {}
 
   void add(found_data found);
+  /// Call it when the data of a type was deleted.
+  void forget(const std::string& type);
   /// Call it when this node has spawned a type.
   void postpone();
   /// The program will spawn no further types.
