@@ -13,6 +13,7 @@
 #include "casty/persistence.hpp"
 #include "casty/sharding/sharded.hpp"
 #include "casty/simulation.hpp"
+#include "sharding/crash_verdict.hpp"
 #include "support/seed_range.hpp"
 #include "support/simulated_members.hpp"
 #include "support/slow_journal.hpp"
@@ -68,6 +69,8 @@ using process = std::pair<unsigned, unsigned>;  // its node, and the number of s
 
 struct request {
   process asker;
+  unsigned earlier_restarts = 0;
+  bool is_blamed_for_crashes = false;
   bool has_ended = false;
   casty::result<std::uint64_t> balance = casty::errc::timeout;
 };
@@ -79,7 +82,28 @@ struct State {
   std::vector<request> requests = {};
   std::set<process> removed = {};  // from the cluster
   bool is_open = true;
+  unsigned crashes = 0;
+  unsigned restarts = 0;
 };
+
+void count_crashes(simulation::cluster& c, State& state) {
+  state.crashes = state.restarts = 0;
+  for (unsigned number = 0; number < c.size(); ++number) {
+    state.crashes += c[number].starts() - (c[number].is_up() ? 1 : 0);
+    state.restarts += std::max(c[number].starts(), 1U) - 1;
+  }
+}
+
+// casty stops retrying a request that was open in two crashes, because it may have caused them.
+bool is_blamed_for_crashes(const request& ended, const State& state) {
+  try {
+    (void)ended.balance.value();
+    return false;
+  } catch (const casty::error& failure) {
+    return casty::sharding::is_crash_verdict(failure) &&
+           state.crashes - ended.earlier_restarts >= 2;
+  }
+}
 
 struct Next {};
 struct Ended {
@@ -96,7 +120,7 @@ casty::behavior<Customer> customer(simulation::node& node, State& state) {
         [&](casty::actor_context<Customer>& own, Next) {
           if (state.is_open) {
             const std::uint64_t number = state.requests.size();
-            state.requests.push_back({{node.number(), node.starts()}});
+            state.requests.push_back({{node.number(), node.starts()}, state.restarts});
             const auto to =
                 state.accounts.at(node.number())[std::to_string(node.random() % accounts)];
             own.pipe_to_self(
@@ -106,8 +130,10 @@ casty::behavior<Customer> customer(simulation::node& node, State& state) {
           return behaviors::same;
         },
         [&](const Ended& m) {
-          state.requests[m.request].has_ended = true;
-          state.requests[m.request].balance = m.balance;
+          request& ended = state.requests[m.request];
+          ended.has_ended = true;
+          ended.balance = m.balance;
+          ended.is_blamed_for_crashes = is_blamed_for_crashes(ended, state);
           return behaviors::same;
         });
   });
@@ -162,13 +188,13 @@ std::string find_broken_promise(simulation::cluster& c, State& state) {
     }
   }
   for (std::uint64_t number = 0; number < state.requests.size(); ++number) {
-    const auto& [asker, has_ended, reply] = state.requests[number];
+    const auto& [asker, restarts, is_blamed, has_ended, reply] = state.requests[number];
     if (reply && (!balances.contains(number) || balances[number] != *reply)) {
       return "an acknowledged request is stored, and the reply is the state after it";
     }
-    if (has_ended && !reply &&
+    if (has_ended && !reply && !is_blamed &&
         (reply.error() != casty::errc::unavailable || !state.removed.contains(asker))) {
-      return "a request fails only if its node was removed";
+      return "a request fails only if its node was removed, or after two crashes";
     }
   }
   return state.server.broken_promise;
@@ -192,6 +218,7 @@ std::string run(std::uint64_t seed, journal_bug bug, std::map<std::string, unsig
         state.server.bug = bug;
         c.always("the journal runs", [&] {
           state.server.run_until(c.now());
+          count_crashes(c, state);
           return true;
         });
         c.run();
