@@ -109,9 +109,8 @@ void import_plan::note_empty_shards() {
       }
     }
     if (!empty.empty()) {
-      notes_.insert("No file has an entity of these shards of '" + type +
-                    "': " + cluster::ranges_text(empty) + ". The other shards have " +
-                    std::to_string(sum) +
+      notes_.insert("No file has an entity of these shards of '" + type + "': " +
+                    cluster::ranges_text(empty) + ". The other shards have " + std::to_string(sum) +
                     " in all. If the file of a node is missing, import all files again, into "
                     "empty journals.");
     }

@@ -17,12 +17,12 @@
 #include "casty/persistence.hpp"
 
 // clang-format off
-enum class Status : std::uint8_t { none, confirmed, failed };
-enum class Refusal : std::uint8_t { not_failed };
-using Verdict = casty::verdict<Status, Refusal>;
+enum class booking_status : std::uint8_t { none, confirmed, failed };
+enum class refusal : std::uint8_t { not_failed };
+using Verdict = casty::verdict<booking_status, refusal>;
 
-struct Book { Status status; casty::reply_to<casty::done> reply_to; };
-struct Correct { Status status; casty::reply_to<Verdict> reply_to; std::string note = "manual"; };
+struct Book { booking_status status; casty::reply_to<casty::done> reply_to; };
+struct Correct { booking_status status; casty::reply_to<Verdict> reply_to; std::string note = "manual"; };
 struct Forget {};
 struct Follow { casty::actor_ref<Forget> follower; };
 namespace crm { struct Note { std::string text; }; }
@@ -31,8 +31,8 @@ struct Seat { int number; };
 template <class Archive> void serialize(Archive& to, std::pair<Seat, int>& seat) { to(seat.first); }
 struct Move { std::pair<Seat, int> seat; int fee; };
 struct Booking : casty::protocol<Book, Correct, Forget, Follow, Move, crm::Note, mail::Note> {};
-struct Became { Status status; std::string note; };
-struct BookingState { Status status = Status::none; std::string note = {}; };
+struct Became { booking_status status; std::string note; };
+struct BookingState { booking_status status = booking_status::none; std::string note = {}; };
 // clang-format on
 
 namespace {
@@ -43,8 +43,8 @@ using context = casty::entity_context<Booking, Became>;
 
 casty::entity_behavior<Booking> booking() {
   const auto correct = [](context& ctx, const BookingState& s, const Correct& m) -> Verdict {
-    if (s.status != Status::failed) {
-      return casty::rejected(Refusal::not_failed);
+    if (s.status != booking_status::failed) {
+      return casty::rejected(refusal::not_failed);
     }
     ctx.persist(Became{m.status, m.note});
     return m.status;
@@ -65,7 +65,8 @@ void fill(casty::clustered_actor_system& node, int count) {
   std::deque<casty::future<casty::done>> open;
   for (int id = 0; id < count || !open.empty(); open.pop_front()) {
     for (; id < count && open.size() < 64; ++id) {
-      const Status status = id % 100 == 17 ? Status::failed : Status::confirmed;
+      const booking_status status =
+          id % 100 == 17 ? booking_status::failed : booking_status::confirmed;
       open.push_back(node.ask<Book>(bookings[std::to_string(id)], status));
     }
     (void)std::move(open.front()).get();

@@ -21,8 +21,8 @@ class cluster_report {
  public:
   /// Counts the shards that have got another owner.
   void state_changed(const cluster_state& state);
-  void add_to(observe::node_report& report, const cluster_state& state,
-              const copy_reports& copies, const unused_types& unused) const;
+  void add_to(observe::node_report& report, const cluster_state& state, const copy_reports& copies,
+              const unused_types& unused) const;
 
  private:
   struct seen_owners {
