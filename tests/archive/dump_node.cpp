@@ -22,7 +22,11 @@ enum class refusal : std::uint8_t { not_failed };
 using Verdict = casty::verdict<booking_status, refusal>;
 
 struct Book { booking_status status; casty::reply_to<casty::done> reply_to; };
-struct Correct { booking_status status; casty::reply_to<Verdict> reply_to; std::string note = "manual"; };
+struct Correct {
+  booking_status status;
+  casty::reply_to<Verdict> reply_to;
+  std::string note = "manual";
+};
 struct Forget {};
 struct Follow { casty::actor_ref<Forget> follower; };
 namespace crm { struct Note { std::string text; }; }
