@@ -132,8 +132,9 @@ class Node(Server):
 
     def check_libraries(self):
         mapped = pathlib.Path(f"/proc/{self.process.pid}/maps").read_text()
+        folder = pathlib.Path(self.version.libraries).resolve()
         for library in set(re.findall(r"/.*/libcasty-.*", mapped)):
-            is_expected = pathlib.Path(library).is_relative_to(self.version.libraries)
+            is_expected = pathlib.Path(library).is_relative_to(folder)
             check(is_expected, f"node {self.name} has loaded {library}")
 
     def leave(self):
