@@ -29,7 +29,8 @@ PAUSE = 0.2  # seconds between two rounds of deposits, and between two polls
 # Nodes recover from some unreadable messages by a timeout, so only the log shows these.
 # A log store that replies late, on a busy machine, does not count.
 UNREADABLE = re.compile(
-    r"corrupt|schema|unknown_type|cannot read|cannot be used(?!.*casty: unavailable: )"
+    r"corrupt|schema|unknown_type|cannot read(?! or write the list.*casty: unavailable: )"
+    r"|cannot be used(?!.*casty: unavailable: )"
 )
 
 
