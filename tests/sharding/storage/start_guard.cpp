@@ -247,6 +247,7 @@ TEST_CASE("sharding/storage/start_guard: a removed type is reported unless it is
       REQUIRE(bank.deposit());
       bank.run_once(replicated(), "savings");
       REQUIRE(bank.spawn(0, replicated()) == "");
+      bank.c[0].system().started();
       bank.c.run_for(duration::seconds(15));
 
       if (is_dropped) {
