@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <string_view>
+#include <utility>
 
 #include <boost/asio/ip/address.hpp>
 #include <boost/beast/core/string.hpp>
@@ -28,12 +29,25 @@ std::optional<boost::asio::ip::address> ip_address_of(std::string host) {
   return invalid ? std::nullopt : std::optional(address);
 }
 
-bool names_loopback(const std::string& host_header) {
-  const std::size_t colon = host_header.rfind(':');
-  const bool has_port = colon != std::string::npos && !host_header.ends_with(']');
-  const auto address = ip_address_of(has_port ? host_header.substr(0, colon) : host_header);
-  // In "localhost:1@example.org", the loopback is only the name of a user.
-  return address && address->is_loopback() && host_header.find('@') == std::string::npos;
+// In "localhost:1@example.org", the loopback is only the name of a user.
+std::string_view name_in(std::string_view host_header) {
+  if (host_header.find('@') != std::string_view::npos) {
+    return {};
+  }
+  return host_header.ends_with(']') ? host_header : host_header.substr(0, host_header.rfind(':'));
+}
+
+bool names_loopback(std::string_view name) {
+  const auto address = ip_address_of(std::string(name));
+  return address && address->is_loopback();
+}
+
+// A name with a scheme, a port or a wildcard would never match.
+void check_allowed_host(const std::string& name) {
+  reject_if(
+      name.empty() || name_in(name) != name || name.find_first_of("/*, ") != std::string::npos,
+      "allowed_hosts has '" + name +
+          "'; list each name in full, without a scheme or port, such as shop.example");
 }
 
 std::string read_token(const std::string& path) {
@@ -74,7 +88,10 @@ http_request with_relative_target(http_request request) {
 }
 
 access_rules::access_rules(const std::string& host, const std::string& token_file,
-                           const server_words& server) {
+                           const server_words& server, std::vector<std::string> allowed_hosts)
+    : allowed_hosts_(std::move(allowed_hosts)) {
+  std::ranges::for_each(allowed_hosts_, check_allowed_host);
+  host_refusal_ += server.name == "gateway" ? ", or one of allowed_hosts in http_options\n" : "\n";
   const auto address = ip_address_of(host);
   if (!address) {
     throw error(errc::bad_argument, "the host '" + host + "' of the " + server.name +
@@ -91,10 +108,14 @@ access_rules::access_rules(const std::string& host, const std::string& token_fil
 // the system through the browser of an operator.
 std::optional<http_response> access_rules::refusal_of(const http_request& request) const {
   if (token_.empty()) {
-    if (names_loopback(request.host)) {
+    const std::string_view name = name_in(request.host);
+    const auto matches = [name](const std::string& each) {
+      return boost::beast::iequals(each, name);
+    };
+    if (std::ranges::any_of(allowed_hosts_, matches) || names_loopback(name)) {
       return std::nullopt;
     }
-    return http_response{403, "without token_file, the header Host must name the loopback\n"};
+    return http_response{403, host_refusal_};
   }
   const std::string scheme = "Bearer ";
   const std::string& header = request.authorization;

@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "observe/http_server.hpp"
 
@@ -22,9 +23,10 @@ struct server_words {
 class access_rules {
  public:
   /// @param token_file  Empty: none.
+  /// @param allowed_hosts  Names that the header Host may have besides the loopback.
   /// @throws  `casty::error` with bad_argument, or with unavailable if the file cannot be read.
   access_rules(const std::string& host, const std::string& token_file,
-               const server_words& server = {});
+               const server_words& server = {}, std::vector<std::string> allowed_hosts = {});
 
   /// The IP address of the host.
   [[nodiscard]] const std::string& address() const noexcept { return address_; }
@@ -34,6 +36,8 @@ class access_rules {
  private:
   std::string address_;
   std::string token_;
+  std::vector<std::string> allowed_hosts_;
+  std::string host_refusal_ = "without token_file, the header Host must name the loopback";
 };
 
 }  // namespace casty::observe

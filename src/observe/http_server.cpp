@@ -33,7 +33,8 @@ using boost::system::error_code;
 std::string head_of(const http_response& response) {
   std::string text = "HTTP/1.1 " + std::to_string(response.status) + ' ';
   text += std::string(http::obsolete_reason(http::int_to_status(response.status)));
-  text += "\r\nContent-Type: " + std::string(response.content_type);
+  text += "\r\nContent-Type: ";
+  text += response.content_type.empty() ? "text/plain; charset=utf-8" : response.content_type;
   text += "\r\nContent-Length: " + std::to_string(response.body.size());
   text += response.status == 401 ? "\r\nWWW-Authenticate: Bearer" : "";
   text += response.status == 405 ? "\r\nAllow: GET, HEAD" : "";

@@ -10,21 +10,10 @@
 #include <string>
 #include <string_view>
 
+#include "observe/http_message.hpp"
 #include "observe/io_threads.hpp"
 
 namespace casty::observe {
-
-struct http_request {
-  std::string target;
-  std::string host;  // of an absolute target, or else the header; empty if it is missing
-  std::string authorization;
-};
-
-struct http_response {
-  unsigned status = 200;
-  std::string body = {};
-  std::string_view content_type = "text/plain; charset=utf-8";
-};
 
 /// The functions must not throw.
 struct http_handler {
