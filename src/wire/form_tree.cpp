@@ -132,6 +132,7 @@ const form* form_tree::add(const schema_node& node, const detail::type_names* na
   if (names != nullptr) {
     made.label = names->label;
     made.check = names->check;
+    made.object_bytes = names->object_bytes;
     while (names->check != nullptr) {
       names = names->parts.front();
     }

@@ -2,6 +2,7 @@
 /// Joins the schema of a type with its names, for JSON and for the lock.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <string_view>
@@ -39,6 +40,9 @@ enum class form_kind : std::uint8_t {
 struct form {
   /// False if the number of elements precedes them.
   [[nodiscard]] bool is_array() const noexcept { return node->kind == schema_kind::array; }
+  [[nodiscard]] bool has(detail::type_trait trait) const noexcept {
+    return names != nullptr && names->trait == trait;
+  }
 
   form_kind kind = form_kind::opaque;
   const schema_node* node = nullptr;
@@ -55,6 +59,7 @@ struct form {
   // The unit of a duration or a time, in seconds. 0: it is a plain number.
   std::int64_t numerator = 0;
   std::int64_t denominator = 1;
+  std::size_t object_bytes = 0;  // its `sizeof`, if it has names
 };
 
 /// The description must outlive it. It may be of an earlier or later program than the names.

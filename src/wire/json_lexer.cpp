@@ -19,6 +19,16 @@ void append_character(std::string& to, unsigned code) {
   }
 }
 
+// Explains the values that JSON libraries write without their user's intent.
+std::string hint_for(std::string_view found) {
+  if (found.starts_with("null")) {
+    return "; only an optional, a list or a map may be null";
+  }
+  return found.starts_with("NaN") || found.starts_with("Infinity")
+             ? "; JSON needs quotes around NaN and Infinity"
+             : "";
+}
+
 }  // namespace
 
 json_lexer::json_lexer(std::string_view json) noexcept : json_(json), left_(json) {
@@ -46,7 +56,8 @@ void json_lexer::require(bool is_met, std::string_view wanted) const {
   if (!is_met) {
     throw json_mistake{"expected " + std::string(wanted) +
                        (left_.empty() ? ", but the text ends"
-                                      : " at byte " + std::to_string(json_.size() - left_.size()))};
+                                      : " at byte " + std::to_string(json_.size() - left_.size())) +
+                       hint_for(left_)};
   }
 }
 

@@ -11,6 +11,7 @@ namespace casty::wire {
 struct json_mistake {
   std::string reason;
   std::string pointer = {};
+  bool is_too_large = false;  // the JSON may be valid, but its value needs too much memory
 };
 
 /// The functions skip white space first, and throw a `json_mistake`.

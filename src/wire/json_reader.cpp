@@ -2,14 +2,13 @@
 
 #include <algorithm>
 #include <bit>
-#include <charconv>
 #include <clocale>
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
 #include <exception>
-#include <limits>
+#include <map>
 #include <optional>
 #include <set>
 #include <span>
@@ -19,6 +18,8 @@
 #include "casty/wire/json.hpp"
 #include "wire/enum_bytes.hpp"
 #include "wire/json_lexer.hpp"
+#include "wire/json_memory.hpp"
+#include "wire/json_numbers.hpp"
 #include "wire/json_scalars.hpp"
 
 namespace casty {
@@ -78,34 +79,30 @@ std::size_t position_of(const form& type, std::string_view word) {
   return at;
 }
 
-// A sender that writes a fraction has computed in floating point, so a large number may be rounded.
-std::optional<wide_integer> integer_in(std::string_view text) {
-  const bool is_negative = text.starts_with('-');
-  text.remove_prefix(is_negative ? 1 : 0);
-  std::uint64_t amount = 0;
-  const auto [end, failure] = std::from_chars(text.begin(), text.end(), amount);
-  const std::string_view rest(end, text.end());
-  const bool is_exact = rest.size() > 1 && rest.front() == '.' &&
-                        rest.find_first_not_of('0', 1) == std::string_view::npos &&
-                        amount < std::uint64_t{1} << std::numeric_limits<double>::digits;
-  if (failure != std::errc() || (!rest.empty() && !is_exact)) {
-    return std::nullopt;
-  }
-  return is_negative ? -wide_integer{amount} : wide_integer{amount};
-}
+enum class json_source : bool { from_json, request };
 
 class json_reader {
  public:
-  json_reader(std::string_view json, unnamed_values rule, omitted_fields omitted) noexcept
-      : from_(json),
-        rule_(rule),
+  json_reader(const form& root, std::string_view json, json_source source,
+              omitted_fields omitted) noexcept
+      : root_(&root),
+        from_(json),
+        is_request_(source == json_source::request),
         omitted_(omitted),
-        bytes_max_(free_bytes + (growth_max * json.size())) {}
+        bytes_max_(free_bytes + (growth_max * json.size())),
+        memory_(root) {}
 
-  [[nodiscard]] std::string whole(const form& type) {
-    read(type);
-    from_.require(from_.is_at_end(), "the end of the text");
-    return std::move(bytes_);
+  [[nodiscard]] request_bytes whole() {
+    try {
+      read(*root_);
+      from_.require(from_.is_at_end(), "the end of the text");
+    } catch (const json_mistake& mistake) {
+      if (mistake.is_too_large) {
+        throw json_too_large(mistake.pointer, mistake.reason);
+      }
+      throw json_error(mistake.pointer, mistake.reason);
+    }
+    return {std::move(bytes_), memory_.bytes()};
   }
 
  private:
@@ -116,7 +113,13 @@ class json_reader {
   }
 
   void check(const form& type, std::size_t begin) const {
-    if (bytes_.size() > bytes_max_ + padding_bytes_) {
+    if (is_request_ && std::max(memory_.bytes(), 2 * bytes_.size()) > request_memory_max) {
+      throw json_mistake{.reason = "the decoded request needs more than " +
+                                   std::to_string(request_memory_max >> 20U) +
+                                   " MiB of memory; send fewer elements",
+                         .is_too_large = true};
+    }
+    if (!is_request_ && bytes_.size() > bytes_max_ + padding_bytes_) {
       throw json_mistake{"too many optional fields are missing; send fewer elements"};
     }
     try {
@@ -129,6 +132,11 @@ class json_reader {
   }
 
   void read_unchecked(const form& type) {
+    if (is_empty_if_null(type) && from_.take("null")) {
+      memory_.add_container(type);
+      bytes_ += varint_of(0);
+      return;
+    }
     switch (type.kind) {
       case form_kind::nothing:
         from_.expect("{", "{}");
@@ -144,7 +152,11 @@ class json_reader {
       case form_kind::real:
         return read_real(type);
       case form_kind::date:
-        return read_date();
+        return read_date(type);
+      case form_kind::time:
+        return read_time(type);
+      case form_kind::enumeration:
+        return read_enumerator(type);
       case form_kind::list:
       case form_kind::pairs:
       case form_kind::object:
@@ -177,13 +189,16 @@ class json_reader {
   }
 
   void read_text(const form& type) {
-    std::optional<std::string> text = from_.text("a string");
+    std::optional<std::string> text =
+        from_.text(type.kind == form_kind::bytes ? "a string in base64" : "a string");
     if (type.kind == form_kind::bytes) {
       text = bytes_in_base64(*text);
     }
     if (!text || (type.kind == form_kind::character && text->size() != 1)) {
-      throw json_mistake{text ? "expected one character of ASCII" : "expected base64"};
+      throw json_mistake{text ? "expected one character of ASCII"
+                              : "expected base64 with padding, in one line, and not base64url"};
     }
+    memory_.add_text(type, text->size());
     bytes_ += type.kind == form_kind::character ? "" : varint_of(text->size());
     bytes_ += *text;
   }
@@ -196,7 +211,8 @@ class json_reader {
     }
     const std::size_t padding = type.node->size - text.size();
     if (padding > padding_bytes_max - padding_bytes_) {
-      throw json_mistake{"the arrays of char need more than 16 MiB; send fewer elements"};
+      throw json_mistake{.reason = "the arrays of char need more than 16 MiB; send fewer elements",
+                         .is_too_large = true};
     }
     padding_bytes_ += padding;
     bytes_.append(text).append(padding, '\0');
@@ -218,39 +234,89 @@ class json_reader {
                type.node->size);
   }
 
+  // JavaScript would round a number of 64 bits, so only such a number may be a string.
+  [[nodiscard]] static std::optional<wide_integer> quoted_number(const form& type,
+                                                                 std::string_view text) {
+    return type.node->size == 8 ? integer_in_string(text) : std::nullopt;
+  }
+
   void read_integer(const form& type) {
-    const std::uint64_t size = type.node->size;
-    const wide_integer count = wide_integer{1} << (8 * size);
-    const wide_integer least = type.is_signed ? -count / 2 : 0;
-    const bool is_enum = type.kind == form_kind::enumeration;
-    const bool is_word = from_.is_at_text() && (size == 8 || type.kind != form_kind::integer);
-    const std::string text = is_word ? from_.text("") : std::string(from_.number(wanted(type)));
-    std::optional<wide_integer> number = is_word && size != 8 ? std::nullopt : integer_in(text);
-    if (is_enum && is_word && !number) {
-      number = position_of(type, text);
-    } else if (is_enum && (rule_ == unnamed_values::refused ||
-                           (number >= 0 && number < detail::named_values))) {
+    const std::optional<wide_integer> number =
+        from_.is_at_text() && (type.node->size == 8 || type.numerator != 0)
+            ? quoted_number(type, from_.text(""))
+            : integer_in_number(from_.number("a whole number"));
+    const integer_range range = range_of(type);
+    if (!number || !range.contains(*number)) {
+      throw json_mistake{"expected a whole number from " + integer_text(range.least) + " to " +
+                         integer_text(range.most) +
+                         (type.numerator == 0 ? "" : ", " + unit_text_of(type))};
+    }
+    type.functions == nullptr ? put_number(*number, type.node->size) : put_enum(type, *number);
+  }
+
+  void read_time(const form& type) {
+    std::optional<wide_integer> count;
+    if (from_.is_at_text()) {
+      const std::string text = from_.text("");
+      count = quoted_number(type, text);
+      if (!count) {
+        return put_number(count_of_time(type, text), type.node->size);
+      }
+    } else {
+      count = integer_in_number(from_.number("a time of RFC 3339"));
+    }
+    if (!count || !(is_request_ ? plausible_counts_of(type) : range_of(type)).contains(*count)) {
+      throw json_mistake{
+          "the number is not a whole count " + unit_text_of(type) +
+          (is_request_ ? " for the years 2000 to 2200" : " that the field can hold") +
+          "; expected a time of RFC 3339, such as 2027-01-31T12:00:00Z"};
+    }
+    put_number(*count, type.node->size);
+  }
+
+  void read_enumerator(const form& type) {
+    const bool is_quoted = from_.is_at_text();
+    const std::string text = is_quoted ? from_.text("") : "";
+    std::optional<wide_integer> number =
+        is_quoted ? quoted_number(type, text)
+                  : integer_in_number(from_.number("the name of a value"));
+    if (is_quoted && !number) {
+      number = value_of_name(type, text);
+    } else if (!number || !accepts_number(type, *number)) {
       throw json_mistake{"expected " + one_of(type)};
-    } else if (type.kind == form_kind::time && is_word && !number) {
-      number = count_of_time(type, text);
     }
-    if (!number || *number < least || *number >= least + count) {
-      throw json_mistake{"expected " + std::string(wanted(type)) +
-                         (type.kind != form_kind::integer
-                              ? " that the field can hold"
-                              : " from " + std::to_string(static_cast<std::int64_t>(least)) +
-                                    " to " +
-                                    std::to_string(static_cast<std::uint64_t>(least + count - 1)))};
+    type.functions == nullptr ? put_number(*number, type.node->size) : put_enum(type, *number);
+  }
+
+  [[nodiscard]] std::size_t value_of_name(const form& type, std::string_view name) {
+    try {
+      return position_of(type, name);
+    } catch (json_mistake& mistake) {
+      if (is_request_ && (accepts_number(type, -1) || accepts_number(type, detail::named_values))) {
+        mistake.reason += "; send an enumerator outside 0 to 127 as its number";
+      }
+      throw;
     }
-    type.functions == nullptr ? put_number(*number, size) : put_enum(type, *number);
+  }
+
+  [[nodiscard]] bool accepts_number(const form& type, wide_integer number) {
+    if (!is_request_ && enumerator_of(type, number).empty()) {
+      return range_of(type).contains(number);
+    }
+    const auto [known, is_new] = enum_numbers_.try_emplace(&type);
+    if (is_new) {
+      known->second = numbers_of_enum(type);
+    }
+    return std::ranges::any_of(known->second,
+                               [number](integer_range each) { return each.contains(number); });
   }
 
   // The enum's writing function may index a table of its enumerators, so it never gets a number
-  // beyond the known ones. Such a number is valid only if it is its own stored form.
+  // without a known name. Such a number is valid only if it is its own stored form.
   void put_enum(const form& type, wide_integer number) {
     const std::size_t begin = bytes_.size();
     const auto bits = static_cast<std::uint64_t>(number);
-    if (type.kind == form_kind::enumeration && bits >= type.words.size()) {
+    if (type.kind == form_kind::enumeration && enumerator_of(type, number).empty()) {
       put_number(number, type.node->size);
     } else {
       bytes_ += bytes_of_enum(*type.functions, bits).value_or("");
@@ -260,26 +326,15 @@ class json_reader {
     }
   }
 
-  [[nodiscard]] static std::string_view wanted(const form& type) noexcept {
-    return type.kind == form_kind::time          ? "a time of RFC 3339"
-           : type.kind == form_kind::enumeration ? "the name of a value"
-                                                 : "a whole number";
-  }
-
-  [[nodiscard]] static std::optional<wide_integer> count_of_time(const form& type,
-                                                                 std::string_view text) {
-    const wide_integer unit = wide_integer{type.numerator} * (1'000'000'000 / type.denominator);
-    const std::optional<wide_integer> time = time_in(text);
-    if (time && *time % unit != 0) {
-      throw json_mistake{"the time is more precise than the field"};
+  void read_date(const form& type) {
+    if (json_lexer ahead = from_; !is_request_ && ahead.take("{")) {
+      return read_struct(type);  // as `to_json` writes an invalid date
     }
-    return time ? std::optional(*time / unit) : std::nullopt;
-  }
-
-  void read_date() {
-    const auto date = date_in(from_.text("a date"));
+    const std::string text = from_.text("a date such as 2027-01-31");
+    const auto date = date_in(text);
     if (!date) {
-      throw json_mistake{"expected a date such as 2027-01-31"};
+      throw json_mistake{std::string("expected a date such as 2027-01-31") +
+                         (date_in(text.substr(0, 10)) ? ", without a time of day" : "")};
     }
     bytes_ += varint_of(1);
     put_number(static_cast<int>(date->year()), 2);
@@ -315,9 +370,12 @@ class json_reader {
     const std::size_t begin = bytes_.size();
     const bool is_object = type.kind == form_kind::object;
     std::set<std::string> keys;
-    const std::size_t count = read_items(is_object, [&](const std::string& name, std::size_t) {
+    memory_.add_container(type);
+    const std::size_t count = read_items(is_object, [&](const std::string& name, std::size_t at) {
+      memory_.add_element(type, at);
       const std::size_t key = bytes_.size();
       if (is_object) {
+        memory_.add_text(*type.parts.front(), name.size());
         bytes_ += varint_of(name.size()) + name;
         check(*type.parts.front(), key);
       }
@@ -399,18 +457,23 @@ class json_reader {
     bytes_.replace(begin, std::string::npos, varint_of(counted)).append(ordered);
   }
 
+  const form* root_;
   json_lexer from_;
-  unnamed_values rule_;
+  bool is_request_;
   omitted_fields omitted_;
   std::size_t bytes_max_;
   std::size_t padding_bytes_ = 0;
+  memory_estimate memory_;
+  std::map<const form*, std::vector<integer_range>> enum_numbers_;  // a cache for long lists
   std::string bytes_;
 };
 
 }  // namespace
 
 std::string detail::bytes_of_json(const form_tree& forms, std::string_view json) {
-  return read_json(*forms.root(), json, unnamed_values::accepted);
+  return json_reader(*forms.root(), json, json_source::from_json, omitted_fields::empty)
+      .whole()
+      .bytes;
 }
 
 // C++ applies the initializers only after the last field that needs a value, so an optional before
@@ -430,13 +493,20 @@ bool may_be_omitted(const form& type, std::size_t position, omitted_fields rule)
          gets_initializer(type, position, rule);
 }
 
+bool is_empty_if_null(const form& type) noexcept {
+  return type.kind == form_kind::bytes || type.kind == form_kind::pairs ||
+         type.kind == form_kind::object || (type.kind == form_kind::list && !type.is_array());
+}
+
+request_bytes read_request(const form& request, std::string_view json, omitted_fields omitted) {
+  return json_reader(request, json, json_source::request, omitted).whole();
+}
+
 std::string read_json(const form& type, std::string_view json, unnamed_values rule,
                       omitted_fields omitted) {
-  try {
-    return json_reader(json, rule, omitted).whole(type);
-  } catch (const json_mistake& mistake) {
-    throw json_error(mistake.pointer, mistake.reason);
-  }
+  const auto source =
+      rule == unnamed_values::refused ? json_source::request : json_source::from_json;
+  return json_reader(type, json, source, omitted).whole().bytes;
 }
 
 }  // namespace wire

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "casty/wire/json.hpp"
 #include "wire/form_tree.hpp"
 
 namespace casty::wire {
@@ -25,6 +26,30 @@ enum class omitted_fields : bool {
 [[nodiscard]] bool gets_initializer(const form& type, std::size_t position, omitted_fields rule);
 /// True if JSON may lack the field at `position` of a struct.
 [[nodiscard]] bool may_be_omitted(const form& type, std::size_t position, omitted_fields rule);
+
+/// True if `null` stands for an empty container, as Go writes a nil slice or map.
+[[nodiscard]] bool is_empty_if_null(const form& type) noexcept;
+
+/// Leaves a part of the gateway's 64 MiB for the body itself, and for the response.
+inline constexpr std::size_t request_memory_max = std::size_t{56} << 20U;
+
+/// The failure for JSON whose value would need too much memory.
+class json_too_large : public json_error {
+ public:
+  using json_error::json_error;
+};
+
+struct request_bytes {
+  std::string bytes;             ///< Decode them with `missing_fields::marked`.
+  std::size_t memory_bytes = 0;  ///< Of the decoded message during its ask: see `memory_estimate`.
+};
+
+/// Reads the JSON of a caller. Unlike `from_json`, it refuses the forms that `to_json` writes for
+/// unusual values, such as a count for a time in the far future, because they are likely mistakes.
+///
+/// @throws  `json_error`; `json_too_large` above `request_memory_max`.
+[[nodiscard]] request_bytes read_request(const form& request, std::string_view json,
+                                         omitted_fields omitted);
 
 /// @throws  `json_error`.
 [[nodiscard]] std::string read_json(const form& type, std::string_view json, unnamed_values rule,

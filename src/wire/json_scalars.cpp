@@ -4,6 +4,7 @@
 #include <cstddef>
 
 #include "core/utf8.hpp"
+#include "wire/json_lexer.hpp"
 
 namespace casty::wire {
 
@@ -44,6 +45,28 @@ std::optional<int> offset_in(std::string_view zone) {
   }
   const std::optional<int> minutes = minutes_in(zone.substr(1));
   return minutes && zone.front() == '-' ? -*minutes : minutes;
+}
+
+[[noreturn]] void refuse_time(std::string_view cause) {
+  throw json_mistake{std::string(cause) +
+                     "; expected a time of RFC 3339, such as 2027-01-31T12:00:00Z"};
+}
+
+// Checks the form of "2027-01-31T12:00:00".
+void check_local_time(std::string_view text) {
+  if (!has_pattern(text.substr(0, 10), "0000-00-00")) {
+    refuse_time("the text does not begin with a date as YYYY-MM-DD");
+  }
+  if (text.size() == 10) {
+    refuse_time("the time of day is missing");
+  }
+  if (text[10] != 'T' && text[10] != 't') {
+    refuse_time("a T must separate the date from the time");
+  }
+  if (!has_pattern(text.substr(11), "00:00:00")) {
+    refuse_time(has_pattern(text.substr(11, 5), "00:00") ? "the seconds are missing"
+                                                         : "the time of day is not HH:MM:SS");
+  }
 }
 
 }  // namespace
@@ -157,29 +180,34 @@ std::optional<std::string> time_text(wide_integer nanoseconds) {
          padded(seconds % 60, 2) + fraction + 'Z';
 }
 
-std::optional<wide_integer> time_in(std::string_view text) {
+wide_integer time_in(std::string_view text) {
   constexpr std::size_t seconds_end = 19;  // of "2027-01-31T12:00:00"
-  if (text.size() <= seconds_end || (text[10] != 'T' && text[10] != 't') ||
-      !has_pattern(text.substr(16, 3), ":00") || number_at(text, 17, 2) > 59) {
-    return std::nullopt;
-  }
+  constexpr int minutes_a_day = 24 * 60;
+  check_local_time(text.substr(0, seconds_end));
   std::string_view zone = text.substr(seconds_end);
   std::string fraction = "0";
   if (zone.starts_with('.')) {
     fraction = zone.substr(1, zone.find_first_not_of("0123456789", 1) - 1);
     zone.remove_prefix(fraction.size() + 1);
   }
+  const std::optional<int> offset = offset_in(zone);
+  if (!offset) {
+    refuse_time(zone.empty()          ? "the time zone is missing"
+                : zone.ends_with(']') ? "the name of a time zone follows the offset"
+                                      : "the time zone is not Z or an offset such as +01:00");
+  }
   const auto date = date_in(text.substr(0, 10));
   const std::optional<int> minutes = minutes_in(text.substr(11, 5));
-  const std::optional<int> offset = offset_in(zone);
-  if (!date || !minutes || !offset || fraction.empty() ||
-      fraction.find_first_not_of('0', 9) != std::string::npos) {
-    return std::nullopt;
+  const int second = number_at(text, 17, 2);
+  const bool is_leap = second == 60 && minutes && (*minutes - *offset + 1) % minutes_a_day == 0;
+  if (!date || !minutes || fraction.empty() || (second > 59 && !is_leap)) {
+    refuse_time(date ? "the time of day does not exist" : "the date does not exist");
   }
   fraction.resize(9, '0');
   const wide_integer days = std::chrono::sys_days(*date).time_since_epoch().count();
-  const wide_integer seconds = ((*minutes - *offset) * 60) + number_at(text, 17, 2);
-  return (days * nanoseconds_a_day) + (seconds * nanoseconds_a_second) + std::stoi(fraction);
+  const wide_integer seconds = ((*minutes - *offset) * 60) + second;
+  return (days * nanoseconds_a_day) + (seconds * nanoseconds_a_second) +
+         (is_leap ? -1 : std::stoi(fraction));
 }
 
 }  // namespace casty::wire

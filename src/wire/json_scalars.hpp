@@ -33,7 +33,9 @@ void append_json_text(std::string& to, std::string_view text);
 [[nodiscard]] std::optional<std::chrono::year_month_day> date_in(std::string_view text);
 /// RFC 3339, in UTC. Nothing outside the years 0 to 9999.
 [[nodiscard]] std::optional<std::string> time_text(wide_integer nanoseconds);
-/// The nanoseconds since 1970. Nothing for a leap second, or a more precise time.
-[[nodiscard]] std::optional<wide_integer> time_in(std::string_view text);
+/// The nanoseconds since 1970, rounded down. A leap second is the last nanosecond of its day.
+///
+/// @throws  `json_mistake`, which states how the text differs from RFC 3339.
+[[nodiscard]] wide_integer time_in(std::string_view text);
 
 }  // namespace casty::wire

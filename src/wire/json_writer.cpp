@@ -8,6 +8,7 @@
 
 #include "casty/wire/json.hpp"
 #include "wire/enum_bytes.hpp"
+#include "wire/json_numbers.hpp"
 
 namespace casty::wire {
 
@@ -127,15 +128,14 @@ class json_writer {
     }
     std::optional<std::string> text;
     if (type.kind == form_kind::time) {
-      text = time_text(number * type.numerator * (1'000'000'000 / type.denominator));
-    } else if (number >= 0 && number < std::ssize(type.words)) {
-      text = type.words[static_cast<std::size_t>(number)];
+      text = text_of_count(type, number);
+    } else {
+      text = enumerator_of(type, number);
     }
     if (text && !text->empty()) {
       return put_text(*text);
     }
-    const std::string digits = number < 0 ? std::to_string(static_cast<std::int64_t>(number))
-                                          : std::to_string(static_cast<std::uint64_t>(number));
+    const std::string digits = integer_text(number);
     style_.int64_as_text&& size == 8 ? put_text(digits) : put(digits);
   }
 

@@ -11,7 +11,7 @@ export async function depositAndWithdraw(baseUrl: string): Promise<string> {
     params: { path, header: { "Idempotency-Key": "first" } },
     body: { cents: "101" },
   });
-  const reason: "too_little" | "closed" | null = error && "reason" in error ? error.reason : null;
+  const reason: "too_little" | "closed" | number | null = error && "reason" in error ? error.reason : null;
   const balance: number | undefined = deposited.data;
   return `${named.data} ${balance} ${reason}`;
 }

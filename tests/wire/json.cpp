@@ -102,9 +102,9 @@ TEST_CASE("wire/json: optionals after the last required field can keep their ini
   namespace wire = casty::wire;
   const std::string json = R"({"price":3,"ranges":{"a":{"without_bytes":{},"high":null}}})";
 
-  const std::string bytes =
-      wire::read_json(*wire::detail::forms_of<Offer>().root(), json, wire::unnamed_values::refused,
-                      wire::omitted_fields::initialized);
+  const std::string bytes = wire::read_request(*wire::detail::forms_of<Offer>().root(), json,
+                                               wire::omitted_fields::initialized)
+                                .bytes;
   const auto offer = wire::detail::decode_with<Offer>(
       std::as_bytes(std::span(bytes)), wire::missing_fields::marked, wire::detail::origin::peer);
 
@@ -191,13 +191,13 @@ TEST_CASE("wire/json: a mistake is named with its place") {
   CHECK(mistake_in<Line>(std::string(1'000'000, '[')) == ": expected an object at byte 0");
 }
 
-TEST_CASE("wire/json: no value is rounded, cut or guessed") {
+TEST_CASE("wire/json: no integer is rounded, and no value is cut or guessed") {
   check_refused<std::int64_t>({"1.5", "null", "true", R"("1x")", R"("")", "9223372036854775808",
-                               "-9223372036854775809", "1e400", "9007199254740993.0", "+1", "-",
+                               "-9223372036854775809", "1e400", "9007199254740993.5", "+1", "-",
                                "1.0000000000000000001", "99999999999999999999999", "1."});
   check_refused<std::uint8_t>({"256", "-1", R"("1")"});
   check_refused<float>({"1e39", R"("nan")", "NaN", R"("1")", ".5"});
-  check_refused<Speed>({"0", "1", "40000", R"("")"});
+  check_refused<Speed>({"0", "2", "40000", R"("")"});
   check_refused<char>({R"("")", R"("ab")", R"("ä")"});
   check_refused<std::string>(
       {R"("\ud800")", R"("\udc00\ud800")", R"("\x")", "\"\n\"", R"("\u12")", "\"\xC0\x80\"", "1"});
@@ -208,7 +208,7 @@ TEST_CASE("wire/json: no value is rounded, cut or guessed") {
   check_refused<std::array<int, 2>>({"[1]", "[1,2,3]"});
   check_refused<std::variant<int, bool>>({"{}", R"({"i32":1,"bool":true})", R"({"text":""})", "1"});
   check_refused<std::chrono::sys_seconds>(
-      {R"("2027-01-31T12:00:00.5Z")", R"("2027-02-30T12:00:00Z")", R"("2027-01-31T12:00:60Z")",
+      {R"("2027-01-31T12:00:00.Z")", R"("2027-02-30T12:00:00Z")", R"("2027-01-31T12:00:60Z")",
        R"("2027-01-31T12:00:00")", R"("2027-01-31")", R"("2027-01-31T24:00:00Z")"});
   check_refused<std::chrono::sys_time<std::chrono::nanoseconds>>({R"("9999-01-01T00:00:00Z")"});
   check_refused<std::chrono::year_month_day>({R"("2027-13-01")", R"("27-1-1")"});

@@ -1,5 +1,5 @@
 /// @file
-/// `to_json` and `from_json`: the JSON of a value, with the names of its fields. docs/http.md has
+/// `to_json` and `from_json`: the JSON of a value, with the names of its fields. docs/json.md has
 /// the form of each type.
 ///
 /// Includes cereal.
@@ -150,7 +150,8 @@ template <class Type>
 }
 
 /// Reads a value from text that may come from strangers. It refuses unknown and repeated names,
-/// and rounds no integer. Only a `std::optional` may be missing.
+/// and rounds no integer. A time is rounded down to its unit. Only a `std::optional` may be
+/// missing.
 ///
 /// @throws  `json_error`; `casty::error` with corrupt for a hash table with too many collisions.
 template <class Type>

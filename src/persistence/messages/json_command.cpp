@@ -47,7 +47,7 @@ std::size_t position_of_command(std::span<const wire::detail::named_value> comma
   return found.front();
 }
 
-// The gateway checks this at compile time, and `read_json` relies on it.
+// The gateway checks this at compile time, and `read_request` relies on it.
 void require_json_form(const wire::form& type, const std::string& pointer,
                        std::vector<const wire::form*> enclosing) {
   using wire::form_kind;
@@ -102,8 +102,8 @@ void json_command::decode(std::string_view json, message_readers readers,
     reply_form_ = asking.parts.front();
   }
   require_json_form(request, "", {});
-  const std::string bytes = wire::read_json(request, json, wire::unnamed_values::refused,
-                                            wire::omitted_fields::initialized);
+  const std::string bytes =
+      wire::read_request(request, json, wire::omitted_fields::initialized).bytes;
   reply_ = std::move(reply);
   wire::input_archive archive;
   archive.begin(std::as_bytes(std::span(bytes)), wire::missing_fields::marked, &reply_->resolver());

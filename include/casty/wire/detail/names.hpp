@@ -9,10 +9,12 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <span>
 #include <string_view>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "casty/wire/codec.hpp"
 #include "casty/wire/detail/enum_codec.hpp"
@@ -21,6 +23,15 @@
 namespace casty::wire::detail {
 
 inline constexpr int named_values = 128;  // of an enum, from 0
+
+/// Properties that JSON needs, and that the description of a type does not show.
+enum class type_trait : std::uint8_t {
+  none,
+  vector,
+  deque,
+  flags,       // an enum with its own `operator|`
+  names_only,  // an enum with that option in its `casty::schema`
+};
 
 struct type_names {
   std::string_view label;                    // as an alternative of a variant
@@ -35,6 +46,8 @@ struct type_names {
   bool (*is_called)(std::string_view name);
   bool was_stored_empty;
   bool is_c_string;  // a built-in array of `char`
+  type_trait trait;
+  std::size_t object_bytes;
 };
 
 // The value is never constructed. Unlike an `extern` variable, it may have a type of an unnamed
@@ -85,6 +98,8 @@ constexpr auto spell_fields(std::index_sequence<Positions...> /*all*/) noexcept 
 template <class Enum, int... Numbers>
 constexpr std::array<const char*, 1> spell_values(
     std::integer_sequence<int, Numbers...> /*all*/) noexcept {
+  // clang instantiates the enumerators of an enum in a class template only for a name lookup.
+  (void) requires { Enum::casty_any_name; };
   return {detail::spelled<void, static_cast<Enum>(Numbers)...>()};
 }
 
@@ -178,6 +193,23 @@ inline constexpr bool is_c_string = false;
 template <std::size_t Extent>
 inline constexpr bool is_c_string<char[Extent]> = true;
 
+template <class Enum>
+concept marked_names_only = requires { requires schema<Enum>::names_only; };
+template <class Enum>
+concept has_bitwise_or =
+    requires(Enum left, Enum right) { requires std::is_same_v<decltype(left | right), Enum>; };
+
+template <class Type>
+inline constexpr type_trait trait_of = type_trait::none;
+template <class Part, class Allocator>
+inline constexpr type_trait trait_of<std::vector<Part, Allocator>> = type_trait::vector;
+template <class Part, class Allocator>
+inline constexpr type_trait trait_of<std::deque<Part, Allocator>> = type_trait::deque;
+template <fixed_enum Enum>
+inline constexpr type_trait trait_of<Enum> = marked_names_only<Enum> ? type_trait::names_only
+                                             : has_bitwise_or<Enum>  ? type_trait::flags
+                                                                     : type_trait::none;
+
 template <class Type>
 inline constexpr bool (*name_test_of)(std::string_view) = nullptr;
 template <class Type>
@@ -207,7 +239,9 @@ constinit const type_names names_of<Type>::value = {
     enum_codec_of<Type>,
     name_test_of<Type>,
     was_stored_empty<Type>,
-    is_c_string<Type>};
+    is_c_string<Type>,
+    trait_of<Type>,
+    sizeof(Type)};
 
 /// Appends the bytes of the current version, for stored bytes of an earlier one.
 using bytes_upcaster = void (*)(const type_label& stored, byte_view from, byte_buffer& to);

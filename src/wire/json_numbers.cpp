@@ -1,0 +1,188 @@
+#include "wire/json_numbers.hpp"
+
+#include <algorithm>
+#include <bit>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+
+#include "wire/json_lexer.hpp"
+
+namespace casty::wire {
+
+namespace {
+
+constexpr std::int64_t second_ns = 1'000'000'000;
+constexpr std::int64_t day_ns = 86'400 * second_ns;
+
+// Reads "e-12", or an empty text. The result saturates far above the length of any text.
+std::int64_t exponent_in(std::string_view text) noexcept {
+  constexpr std::int64_t amount_max = std::int64_t{1} << 56U;
+  std::int64_t amount = 0;
+  for (const char each : text) {
+    if (each >= '0' && each <= '9') {
+      amount = std::min((amount * 10) + (each - '0'), amount_max);
+    }
+  }
+  return text.find('-') == std::string_view::npos ? amount : -amount;
+}
+
+// Zero unless the enum is a set of flags. Without an `operator|`, that takes two or more single
+// bits, no other values than their combinations, and not just a sequence such as 0, 1, 2.
+unsigned flag_bits_of(const form& type) noexcept {
+  unsigned all_bits = 0;
+  unsigned single_bits = 0;
+  unsigned count = 0;
+  unsigned first = 0;
+  for (unsigned value = 0; value < type.words.size(); ++value) {
+    if (!type.words[value].empty()) {
+      all_bits |= value;
+      single_bits |= std::has_single_bit(value) ? value : 0;
+      first = count == 0 ? value : first;
+      ++count;
+    }
+  }
+  const bool is_sequence = count > 2 && first + count == type.words.size();
+  const bool has_only_bits = all_bits == single_bits && std::popcount(all_bits) > 1;
+  return type.has(detail::type_trait::flags) || (has_only_bits && !is_sequence) ? all_bits : 0;
+}
+
+wide_integer unit_ns_of(const form& time) noexcept {
+  return wide_integer{time.numerator} * (second_ns / time.denominator);
+}
+
+wide_integer midnight_ns_of(std::chrono::year_month_day date) noexcept {
+  return wide_integer{std::chrono::sys_days(date).time_since_epoch().count()} * day_ns;
+}
+
+}  // namespace
+
+std::string integer_text(wide_integer number) {
+  return number < 0 ? std::to_string(static_cast<std::int64_t>(number))
+                    : std::to_string(static_cast<std::uint64_t>(number));
+}
+
+std::optional<wide_integer> integer_in_number(std::string_view number) {
+  constexpr wide_integer amount_max = (wide_integer{10'000'000'000} * 10'000'000'000) - 1;
+  const bool is_negative = number.starts_with('-');
+  number.remove_prefix(is_negative ? 1 : 0);
+  const std::string_view digits = number.substr(0, std::min(number.find('e'), number.find('E')));
+  std::int64_t whole_digits_left =
+      std::ssize(digits.substr(0, digits.find('.'))) + exponent_in(number.substr(digits.size()));
+  wide_integer amount = 0;
+  for (const char each : digits) {
+    if (each == '.') {
+      continue;
+    }
+    if (amount > amount_max || (whole_digits_left <= 0 && each != '0')) {
+      return std::nullopt;
+    }
+    if (whole_digits_left > 0) {
+      amount = (amount * 10) + (each - '0');
+      --whole_digits_left;
+    }
+  }
+  for (; whole_digits_left > 0 && amount != 0 && amount <= amount_max; --whole_digits_left) {
+    amount *= 10;
+  }
+  return amount > amount_max ? std::nullopt : std::optional(is_negative ? -amount : amount);
+}
+
+std::optional<wide_integer> integer_in_string(std::string_view text) {
+  const auto are_digits = [](std::string_view part) {
+    return !part.empty() && part.find_first_not_of("0123456789") == std::string_view::npos;
+  };
+  const std::string_view amount = text.substr(text.starts_with('-') ? 1 : 0);
+  const std::size_t point = amount.find('.');
+  const bool is_number = are_digits(amount.substr(0, point)) &&
+                         (point == std::string_view::npos || are_digits(amount.substr(point + 1)));
+  return is_number ? integer_in_number(text) : std::nullopt;
+}
+
+integer_range range_of(const form& type) noexcept {
+  const wide_integer count = wide_integer{1}
+                             << (type.node->text == "enum<bool>" ? 1 : 8 * type.node->size);
+  const wide_integer least = type.is_signed ? -count / 2 : 0;
+  return {least, least + count - 1};
+}
+
+std::string unit_text_of(const form& type) {
+  return "in units of " + std::to_string(type.numerator) +
+         (type.denominator == 1 ? "" : '/' + std::to_string(type.denominator)) + " s";
+}
+
+std::string_view enumerator_of(const form& type, wide_integer number) noexcept {
+  return number >= 0 && number < std::ssize(type.words)
+             ? type.words[static_cast<std::size_t>(number)]
+             : std::string_view();
+}
+
+std::vector<integer_range> numbers_of_enum(const form& type) {
+  const bool is_stored_as_number =
+      type.functions == nullptr || type.functions->result == type.node->parts.front()->text;
+  std::vector<integer_range> ranges;
+  if (type.has(detail::type_trait::names_only)) {
+    return ranges;
+  }
+  const auto add = [&ranges](wide_integer least, wide_integer most) {
+    if (!ranges.empty() && ranges.back().most + 1 == least) {
+      ranges.back().most = most;
+    } else {
+      ranges.push_back({least, most});
+    }
+  };
+  const integer_range all = range_of(type);
+  if (is_stored_as_number && all.least < 0) {
+    add(all.least, -1);
+  }
+  // With clang, release 0.5 has no names for an enum in a class template, so callers send numbers.
+  const bool is_in_template =
+      std::string_view(type.names->spellings.front()).find(">::") != std::string_view::npos;
+  const unsigned flag_bits = is_stored_as_number ? flag_bits_of(type) : 0;
+  for (unsigned value = 0; value < detail::named_values; ++value) {
+    if ((flag_bits != 0 && (value & ~flag_bits) == 0) ||
+        (is_in_template && !enumerator_of(type, value).empty())) {
+      add(value, value);
+    }
+  }
+  if (is_stored_as_number && all.most >= detail::named_values) {
+    add(detail::named_values, all.most);
+  }
+  return ranges;
+}
+
+bool counts_days(const form& time) noexcept { return unit_ns_of(time) % day_ns == 0; }
+
+wide_integer count_of_time(const form& time, std::string_view text) {
+  const bool is_date = counts_days(time) && text.size() <= std::string_view("2027-01-31").size();
+  const auto date = is_date ? date_in(text) : std::nullopt;
+  if (is_date && !date) {
+    throw json_mistake{"expected a date such as 2027-01-31"};
+  }
+  const wide_integer nanoseconds = date ? midnight_ns_of(*date) : time_in(text);
+  const wide_integer unit = unit_ns_of(time);
+  const wide_integer count = (nanoseconds / unit) - (nanoseconds % unit < 0 ? 1 : 0);
+  if (!range_of(time).contains(count)) {
+    throw json_mistake{"the field can hold only times " + limits_of_time(time)};
+  }
+  return count;
+}
+
+integer_range plausible_counts_of(const form& time) noexcept {
+  const wide_integer unit = unit_ns_of(time);
+  const wide_integer begin = midnight_ns_of(std::chrono::year(2000) / 1 / 1);
+  const wide_integer end = midnight_ns_of(std::chrono::year(2201) / 1 / 1);
+  return {(begin + unit - 1) / unit, std::min((end - 1) / unit, range_of(time).most)};
+}
+
+std::optional<std::string> text_of_count(const form& time, wide_integer count) {
+  return time_text(count * unit_ns_of(time));
+}
+
+std::string limits_of_time(const form& time) {
+  const std::optional<std::string> first = text_of_count(time, range_of(time).least);
+  const std::optional<std::string> last = text_of_count(time, range_of(time).most);
+  return first ? "from " + *first + (last ? " to " + *last : "") : "";
+}
+
+}  // namespace casty::wire

@@ -1,0 +1,58 @@
+/// @file
+/// The valid numbers of integers, enums and times. The JSON reader and the JSON Schema share these
+/// rules, so that they agree.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "wire/form_tree.hpp"
+#include "wire/json_scalars.hpp"
+
+namespace casty::wire {
+
+/// Includes both ends.
+struct integer_range {
+  [[nodiscard]] bool contains(wide_integer number) const noexcept {
+    return least <= number && number <= most;
+  }
+
+  wide_integer least;
+  wide_integer most;
+};
+
+/// The decimal form of a signed or unsigned number of 64 bits.
+[[nodiscard]] std::string integer_text(wide_integer number);
+/// The exact value of a valid JSON number, such as `1.0E7`. Nothing if it has a fraction, or more
+/// than 20 digits.
+[[nodiscard]] std::optional<wide_integer> integer_in_number(std::string_view number);
+/// The same for the content of a string, which may have leading zeros, but no exponent.
+[[nodiscard]] std::optional<wide_integer> integer_in_string(std::string_view text);
+
+/// The numbers that an integer, an enum or a time can hold.
+[[nodiscard]] integer_range range_of(const form& type) noexcept;
+/// For a duration or a time, such as "in units of 1/1000 s".
+[[nodiscard]] std::string unit_text_of(const form& type);
+
+/// Empty if the value has no known name.
+[[nodiscard]] std::string_view enumerator_of(const form& type, wide_integer number) noexcept;
+/// The numbers that a request may have in place of an enumerator's name, in ascending order.
+[[nodiscard]] std::vector<integer_range> numbers_of_enum(const form& type);
+
+/// True if a time counts whole days, so that a date can stand for it.
+[[nodiscard]] bool counts_days(const form& time) noexcept;
+/// The count for a time of RFC 3339 or a date, rounded down.
+///
+/// @throws  `json_mistake`, also if the type cannot hold the time.
+[[nodiscard]] wide_integer count_of_time(const form& time, std::string_view text);
+/// The counts that a request may have in place of a time: those in the years 2000 to 2200. A count
+/// in a wrong unit is far outside of them. The range may be empty.
+[[nodiscard]] integer_range plausible_counts_of(const form& time) noexcept;
+/// RFC 3339. Nothing outside the years 0 to 9999.
+[[nodiscard]] std::optional<std::string> text_of_count(const form& time, wide_integer count);
+/// "from FIRST to LAST". Empty if the type can hold each time of RFC 3339.
+[[nodiscard]] std::string limits_of_time(const form& time);
+
+}  // namespace casty::wire
