@@ -30,6 +30,11 @@ struct watch_loop {
   }
 
   outcome take(watch_context& ctx, const watch_reading& reading) {
+    if (reading.pause > duration{}) {  // notices until then only set `is_stale`
+      ctx.timers().once("pause", watch_reading{reading.failure, reading.bytes, reading.show},
+                        reading.pause);
+      return behaviors::same;
+    }
     is_reading = false;
     failures = reading.failure.empty() ? 0 : failures + 1;
     if (failures == quiet_watch_failures + 1) {
@@ -41,7 +46,7 @@ struct watch_loop {
     } else {
       ctx.timers().once("renewal", entity_changed{}, failures == 0 ? watch_renewal : watch_retry);
     }
-    if (failures == 0 && std::exchange(shown, reading.bytes) != reading.bytes) {
+    if (failures == 0 && reading.show && std::exchange(shown, reading.bytes) != reading.bytes) {
       reading.show();
     }
     return behaviors::same;

@@ -47,6 +47,26 @@ TEST_CASE("sharding/watching: it waits for its type, and keeps the entity in mem
   CHECK(t.metric("casty_entity_starts_total") == 1);
 }
 
+TEST_CASE("sharding/watching: the notices during a pause cause one read after it") {
+  till_kit t;
+  int reads = 0;
+  const auto watcher =
+      t.kit.system().spawn(casty::detail::watcher_of([&reads](auto& ctx, auto* /*system*/) {
+        ++reads;
+        ctx.self().tell(casty::detail::watch_reading{.pause = 100ms});
+        return true;
+      }));
+
+  for (int each = 0; each < 9; ++each) {
+    t.kit.advance(10ms);
+    watcher.tell(casty::detail::entity_changed{});
+  }
+
+  CHECK(reads == 1);
+  t.kit.advance(1s);
+  CHECK(reads == 2);
+}
+
 TEST_CASE("sharding/watching: 1,000 watchers get a notice, and further ones poll") {
   till_kit t;
   int shown = 0;

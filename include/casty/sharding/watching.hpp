@@ -31,7 +31,8 @@ namespace detail {
 struct watch_reading {
   std::string failure = {};  // empty: there is a reply
   std::string bytes = {};
-  std::function<void()> show = {};
+  std::function<void()> show = {};  // may be empty
+  duration pause = {};              // the watcher handles the reading only after this time
 };
 
 }  // namespace detail
