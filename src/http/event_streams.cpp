@@ -10,7 +10,6 @@
 #include <span>
 #include <tuple>
 #include <utility>
-#include <vector>
 
 #include "core/assert.hpp"
 #include "http/watch_feed.hpp"
@@ -156,16 +155,12 @@ class shared_watch : public std::enable_shared_from_this<shared_watch> {
     failure_event_ = has_failed ? event_of(*newest) : nullptr;
     const std::uint64_t hash = has_failed ? failure_hash() : newest->hash;
     shared_event event = failure_event_;
-    std::vector<observe::http_responder> receivers;  // a push may end a subscription
     for (stream& each : streams_) {
       if (each.shown != hash && (has_failed || newest->number >= each.first_read)) {
         event = event == nullptr ? event_of(*newest) : event;
-        receivers.push_back(each.responder);
+        each.responder.push(event);  // it only posts, so no subscription ends during this loop
         each.shown = hash;
       }
-    }
-    for (const observe::http_responder& each : receivers) {
-      each.push(event);
     }
   }
 

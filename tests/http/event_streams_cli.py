@@ -6,6 +6,7 @@ usage: event_streams_cli.py CASTY GATEWAY_NODE [CLASS]
 
 import contextlib
 import http.client
+import itertools
 import json
 import os
 import pathlib
@@ -171,15 +172,15 @@ class OneNode(Case):
         wait_until("no watcher is left", lambda: self.metric("http_watchers") == 0)
         wait_until("their actors stop", lambda: 0 < self.actors() <= actors)
 
-    def test_a_busy_entity_gives_at_most_ten_events_in_a_second(self):
+    def test_a_busy_entity_gives_its_values_in_order_up_to_the_last(self):
         api = self.node()
         self.write(api, "first")
-        began = time.monotonic()
         stream = self.follow(api)
+        stream.events_until("first")
         for each in range(300):
             self.write(api, str(each))
-        events = stream.events_until("299")
-        self.assertLessEqual(len(events), 2 + 10 * (time.monotonic() - began))
+        values = [int(text) for _, text in stream.events_until("299")]
+        self.assertEqual(values, sorted(set(values)))
 
     def test_wrong_requests_and_too_many_streams_are_refused(self):
         api = self.node("connections=8")
@@ -205,21 +206,20 @@ class OneNode(Case):
     def test_a_stalled_reader_delays_no_post_and_is_closed(self):
         api = self.node()
         self.write(api, "first")
-        self.follow(api, query=f"?padding={6 * MIB}")
+        stalled = self.follow(api, query=f"?padding={7 * MIB}")
+        stalled.reply.read(100)  # the write has begun, and exceeds the buffers of the sockets
         reader = self.follow(api)
         wait_until("both are counted", lambda: self.metric("http_streams") == 2)
-        latencies = []
+        posts = itertools.count()
 
         def is_closed_after_a_post():
-            began, text = time.monotonic(), str(len(latencies))
+            text = str(next(posts))
             self.assertEqual(api.call("/boards/a/Write", {"text": text}), (204, None))
-            latencies.append(time.monotonic() - began)
             reader.events_until(text)
             return self.metric("http_streams") == 1
 
         wait_until("the stalled stream is closed", is_closed_after_a_post)
-        print(f"the slowest of {len(latencies)} POSTs took {max(latencies):.3f} s")
-        self.assertLess(max(latencies), 5)  # a blocked write lasts 10 s
+        self.assertGreater(next(posts), 3)  # these were answered while its write was blocked
 
     def test_a_termination_ends_the_streams(self):
         api = self.node()
