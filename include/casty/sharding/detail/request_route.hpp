@@ -12,6 +12,7 @@
 
 #include "casty/core/detail/diagnostic.hpp"
 #include "casty/runtime/context.hpp"
+#include "casty/sharding/detail/compared_fields.hpp"
 #include "casty/sharding/detail/entity_ask.hpp"
 #include "casty/sharding/detail/typed_request.hpp"
 #include "casty/wire/detail/sorted_tables.hpp"
@@ -73,16 +74,25 @@ void start_named_request(system_services* system, const named_type& type,
 [[nodiscard]] std::uint64_t hash_of_fields(byte_view fields);
 
 /// Completes a key. The hash ignores refs, and the order of hash tables.
+///
+/// Release 0.5 leaves out a whole field if it contains a ref, and so computes another hash. Such a
+/// message gets another `schema` here: entities of both releases compare the hashes only between
+/// equal schemas, so a retry through the other release still gets the stored reply.
 template <class Message>
 [[nodiscard]] request_key with_fields(request_key key, const Message& request) {
   wire::byte_buffer bytes;
   const wire::detail::sorted_tables sorted;
-  wire::for_each_member(request, [&bytes]<class Field>(const Field& field) {
+  bool has_data_beside_refs = false;
+  wire::for_each_member(request, [&]<class Field>(const Field& field) {
     if constexpr (wire::serializable<Field>) {
       wire::encode_stored(bytes, field);
+    } else if constexpr (!has_only_refs<Field>) {
+      const std::size_t before = bytes.size();
+      detail::encode_without_refs(bytes, field);
+      has_data_beside_refs = has_data_beside_refs || bytes.size() != before;
     }
   });
-  key.schema = wire::fingerprint_of<Message> | 1U;
+  key.schema = (wire::fingerprint_of<Message> | 1U) ^ (has_data_beside_refs ? 2U : 0U);
   key.fields = detail::hash_of_fields(bytes.view());
   return key;
 }

@@ -1,0 +1,84 @@
+/// @file
+/// Encodes a value without its refs, so that an entity can compare two requests with one key.
+///
+/// A retry from another process has other refs. Journals contain the hash of these bytes, so the
+/// encoding never changes.
+///
+/// Includes cereal.
+#pragma once
+
+#include <optional>
+#include <tuple>
+#include <type_traits>
+#include <variant>
+#include <vector>
+
+#include "casty/wire/codec.hpp"
+#include "casty/wire/detail/sorted_tables.hpp"
+
+namespace casty::detail {
+
+/// A ref, or an optional or list of refs. Not even their number is compared.
+template <class Type>
+inline constexpr bool has_only_refs = wire::detail::is_address<Type>;
+template <class Part>
+inline constexpr bool has_only_refs<std::optional<Part>> = has_only_refs<std::remove_cv_t<Part>>;
+template <wire::detail::counted List>
+inline constexpr bool has_only_refs<List> = has_only_refs<typename List::value_type>;
+
+template <class Type>
+void encode_without_refs(wire::byte_buffer& to, const Type& value);
+
+template <class Range>
+void encode_elements_without_refs(wire::byte_buffer& to, const Range& range) {
+  to.append_varint(std::size(range));
+  if constexpr (requires { typename Range::hasher; }) {
+    std::vector<wire::detail::sorted_tables::element> elements;
+    for (const auto& each : range) {
+      detail::encode_without_refs(elements.emplace_back().order, each);
+    }
+    wire::detail::sorted_tables().sort(elements);
+    for (const auto& each : elements) {
+      to.append(each.order.view().data(), each.order.size());
+    }
+  } else {
+    for (const auto& each : range) {
+      detail::encode_without_refs(to, each);
+    }
+  }
+}
+
+/// Whether it writes any bytes depends only on the type.
+template <class Type>
+void encode_without_refs(wire::byte_buffer& to, const Type& value) {
+  using shape = wire::detail::shape<Type>;
+  [[maybe_unused]] const auto encode = [&to](const auto&... parts) {
+    (detail::encode_without_refs(to, parts), ...);
+  };
+  if constexpr (has_only_refs<Type>) {
+    return;
+  } else if constexpr (wire::serializable<Type>) {
+    wire::encode_stored(to, value);
+  } else if constexpr (wire::converted<Type>) {
+    encode(stored_as<Type>::to_stored(value));
+  } else if constexpr (shape::keyword == "optional" || shape::keyword == "pointer") {
+    to.append_varint(value ? 1 : 0);
+    if (value) {
+      encode(*value);
+    }
+  } else if constexpr (shape::keyword == "variant" && requires { value.is_rejected(); }) {
+    to.append_varint(value.is_rejected() ? 1 : 0);
+    value.is_rejected() ? encode(value.reason()) : encode(value.value());
+  } else if constexpr (shape::keyword == "variant") {
+    to.append_varint(value.index());
+    std::visit(encode, value);
+  } else if constexpr (shape::keyword == "tuple") {
+    std::apply(encode, value);
+  } else if constexpr (wire::detail::counted<Type> || shape::keyword == "array") {
+    detail::encode_elements_without_refs(to, value);
+  } else if constexpr (wire::derived_layout<Type>) {
+    wire::for_each_member(value, encode);
+  }
+}
+
+}  // namespace casty::detail
