@@ -33,7 +33,6 @@ struct errc_traits {
     case errc::unavailable:
       return {.may_be_applied = true, .has_reason = true};
     case errc::mailbox_full:
-      return {};
     case errc::overloaded:
       return {.has_reason = true};
     case errc::full:

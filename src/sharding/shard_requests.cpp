@@ -8,6 +8,7 @@
 #include "casty/core/detail/identified_request.hpp"
 #include "core/check.hpp"
 #include "core/errc_traits.hpp"
+#include "core/unapplied.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "sharding/request_identity.hpp"
@@ -111,7 +112,8 @@ void shard_requests::begin_waiting(std::uint64_t epoch) {
         break;  // until the next tick
       }
       if (permission.is == cluster::feature_permission::state::refused) {
-        const detail::reason_scope explained("once_for needs " + permission.obstacle);
+        const detail::reason_scope explained(detail::with_unapplied_mark(
+            errc::unavailable, "once_for needs " + permission.obstacle));
         waiting_.front().request->fail(errc::unavailable);
         waiting_.pop_front();
         continue;
@@ -231,7 +233,12 @@ void shard_requests::ended(std::uint64_t number, errc failure, const detail::ask
   if (is_final) {
     ticks_without_end_ = 0;
     by_entity_.erase({open.request->entity(), number});
-    if (failure != errc{}) {
+    if (failure == errc::full && open.failures != 0) {
+      // The entity has refused this attempt, but the write of an earlier one may still arrive.
+      const detail::reason_scope explained(
+          detail::without_unapplied_mark(failure, detail::reason_scope::current()));
+      open.request->fail(failure);
+    } else if (failure != errc{}) {
       open.request->fail(failure);
     }
     const bool was_suspect = open.suspicion.is_suspect();

@@ -12,6 +12,7 @@
 #include "casty/persistence/detail/spare_records.hpp"
 #include "core/check.hpp"
 #include "core/error_detail.hpp"
+#include "core/unapplied.hpp"
 #include "persistence/current_failure.hpp"
 #include "persistence/detail/number_refusal.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
@@ -190,6 +191,10 @@ class command_batch::handler_call {
       throw;
     } catch (const command_refused& refused) {
       failure = {encode_command_failure(refused.code()), std::string(detail_of(refused))};
+      // Without an id, the `reply_to` may come from another entity, which has stored events.
+      if (refused.code() == errc::full && request_.has_id()) {
+        failure.detail += unapplied_mark(errc::full);
+      }
     } catch (...) {
       failure = {errc::handler_failed, current_failure().detail};
     }

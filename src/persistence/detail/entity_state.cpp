@@ -183,7 +183,8 @@ void entity_state::drop_expired_keys() {
 
 bool entity_state::settle(const request_scope& request, const void* message, key_budget budget) {
   if (request.has_key()) {
-    return live_keys().settle(request, message, budget, limits());
+    return live_keys().settle(request, message, budget, limits(),
+                              whole_ms(wall_time_of(log_.actor())));
   }
   drop_expired_keys();
   return requests_.settle(request, message, *fencing_token_of(log_.actor()),

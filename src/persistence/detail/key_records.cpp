@@ -1,10 +1,13 @@
 #include "persistence/detail/key_records.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "core/unapplied.hpp"
+#include "persistence/detail/key_expiry.hpp"
 #include "persistence/log/storage_waits.hpp"
 #include "persistence/storage_host.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
@@ -114,7 +117,7 @@ bool key_records::is_half_full(key_budget budget, const message_limits& limits) 
 
 // Fields are compared only between equal schemas, so that a message can gain a field.
 bool key_records::settle(const request_scope& request, const void* message, key_budget budget,
-                         const message_limits& limits) {
+                         const message_limits& limits, wall_ms now) {
   const request_key& key = request.key();
   const std::optional<key_entry> found = table_.find({key.high, key.low});
   if (!found) {
@@ -122,11 +125,15 @@ bool key_records::settle(const request_scope& request, const void* message, key_
     if (used.keys < limits.keys_max && charged_bytes(used) < bytes_max) {
       return false;
     }
+    const wall_ms expiry =
+        table_.oldest_time(budget).value_or(now) + whole_ms(limits.keep_keys_for);
     refuse_key(request, message, errc::full,
                "the entity has " + std::to_string(used.keys) +
                    (budget == key_budget::reads ? " keys of reads with " : " keys with ") +
                    std::to_string(charged_bytes(used)) +
-                   " bytes; the limits are keys_max and 64 MiB; see keep_keys_for");
+                   " bytes; the limits are keys_max and 64 MiB" +
+                   text_of_key_expiry(std::max<wall_ms>(expiry - now, 0) / 1000) +
+                   std::string(unapplied_mark(errc::full)));
     return true;
   }
   const key_kind& known = found->kind;

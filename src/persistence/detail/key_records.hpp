@@ -36,7 +36,7 @@ class key_records {
 
   /// Answers a repetition, and refuses a key that is reused or has no room. False for a new key.
   [[nodiscard]] bool settle(const request_scope& request, const void* message, key_budget budget,
-                            const message_limits& limits);
+                            const message_limits& limits, wall_ms now);
   /// Returns the record for the journal.
   [[nodiscard]] stored_value add(const request_scope& request, request_records::reply given,
                                  key_budget budget, wall_ms now);

@@ -156,6 +156,17 @@ void key_table::drop_before(wall_ms time) {
   }
 }
 
+std::optional<wall_ms> key_table::oldest_time(key_budget budget) const noexcept {
+  constexpr std::size_t searched_max = 4096;  // a refusal must stay cheap
+  for (std::size_t at = oldest_; at < slots_.size(); ++at) {
+    const slot& each = slots_[at];
+    if (each.kind != none && (kinds_[each.kind].budget == budget || at - oldest_ >= searched_max)) {
+      return each.time;
+    }
+  }
+  return std::nullopt;
+}
+
 // It also drops the kinds that no key has any more, and merges those that an erasure made equal.
 void key_table::rebuild(std::size_t keys) {
   key_table next(seed_);

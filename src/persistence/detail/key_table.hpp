@@ -70,6 +70,9 @@ class key_table {
   void put(const key_entry& entry);
   /// Removes the oldest keys, up to the first one with this time or a later one.
   void drop_before(wall_ms time);
+  /// The time of the oldest key of a budget; nothing if it has none. The search is bounded: behind
+  /// many keys of the other budget, the result is an earlier time.
+  [[nodiscard]] std::optional<wall_ms> oldest_time(key_budget budget) const noexcept;
   /// Keeps only the hash, the time and the budget of each key.
   void erase_contents() noexcept;
   /// Visits the oldest key first.

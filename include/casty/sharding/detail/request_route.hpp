@@ -87,9 +87,9 @@ template <class Message>
     if constexpr (wire::serializable<Field>) {
       wire::encode_stored(bytes, field);
     } else if constexpr (!has_only_refs<Field>) {
-      const std::size_t before = bytes.size();
+      const std::size_t earlier_size = bytes.size();
       detail::encode_without_refs(bytes, field);
-      has_data_beside_refs = has_data_beside_refs || bytes.size() != before;
+      has_data_beside_refs = has_data_beside_refs || bytes.size() != earlier_size;
     }
   });
   key.schema = (wire::fingerprint_of<Message> | 1U) ^ (has_data_beside_refs ? 2U : 0U);
