@@ -20,6 +20,10 @@ std::string_view word_for_rule(const detail::locked_route& route) noexcept {
   return route.applies_defaults ? "defaults" : "plain";
 }
 
+std::string key_of_access(const type_label& request) {
+  return key_of_type(json_prefix, request) + "access";
+}
+
 // Empty if the schema determines the JSON.
 std::string_view json_type_of(const form& type, const detail::locked_route& route) noexcept {
   if (type.kind == form_kind::reply && type.parts.front()->kind == form_kind::variant) {
@@ -73,6 +77,9 @@ class json_comparison {
           !may_be_omitted(request, at, omission_rule_of(*route_))) {
         refuse(name_in(request, at) + " has lost its default, so HTTP callers must send it");
       }
+    }
+    if (!route_->is_read && lock_->json.contains(key_of_access(locked))) {
+      refuse(std::string(request.label) + " is no longer read_only, but HTTP callers use GET");
     }
     return worst_;
   }
@@ -191,6 +198,9 @@ std::set<std::string> json_lines_of(const detail::locked_route& route) {
     }
   }
   std::set<std::string> lines{line + '\n'};
+  if (route.is_read) {
+    lines.insert(key_of_access(route.request->label) + " read_only\n");
+  }
   add_json_lines(lines, *request, key, route);
   return lines;
 }

@@ -4,6 +4,7 @@
 /// The lock has a `#json` line for each exposed request. Its words are `plain`, or `defaults` and
 /// the fields that get their initializers. A part whose schema allows two forms of JSON has another
 /// line: an enum, a map, an array, a list of bytes, or a reply that is a variant or a verdict.
+/// A request that is declared `read_only` also has a line for that.
 #pragma once
 
 #include <set>

@@ -26,6 +26,7 @@ struct WithFee { int price; Done reply_to; int fee = 5; };
 struct WithOptional { int price; Done reply_to; std::optional<int> fee; };
 struct WithMoney { int price; Done reply_to; Money fee = Money(5); };
 struct NeedsMoney { int price; Done reply_to; Money fee; };
+struct Read { using access = casty::read_only; int price; Done reply_to; };
 struct OtherName { int cents; Done reply_to; };
 struct OtherReplyName { int price; Done asker; };
 template <class Part> struct Takes { std::vector<Part> parts; Done reply_to; };
@@ -63,6 +64,7 @@ template <> struct casty::schema<WithFee> : AsPlace {};
 template <> struct casty::schema<WithOptional> : AsPlace {};
 template <> struct casty::schema<WithMoney> : AsPlace {};
 template <> struct casty::schema<NeedsMoney> : AsPlace {};
+template <> struct casty::schema<Read> : AsPlace {};
 template <> struct casty::schema<OtherName> : AsPlace {};
 template <> struct casty::schema<OtherReplyName> : AsPlace {};
 template <> struct casty::schema<Line> : AsLine {};
@@ -103,6 +105,14 @@ TEST_CASE("wire/lock_json: a request can gain only fields that callers may omit"
   CHECK(change<Takes<Line>, Takes<CountedLine>>().starts_with("broken: 'count' of Line is new"));
   CHECK(change<Takes<Line>, Takes<LimitedLine>>().starts_with("compatible"));
   CHECK(change<Gives<Line>, Gives<CountedLine>>().starts_with("compatible"));
+}
+
+TEST_CASE("wire/lock_json: a request can become a read, but must then stay one") {
+  const std::string lock = wire::schema_lock<exposed<Read>>();
+
+  CHECK(change<Released, Read>() == "same: ");
+  CHECK(finding_for<exposed<Read>>(lock) == "same: ");
+  CHECK(finding_for<exposed<Released>>(lock).starts_with("broken: Place is no longer read_only"));
 }
 
 TEST_CASE("wire/lock_json: a name that callers use can neither change nor go") {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "casty/core/protocol.hpp"
+#include "casty/core/read_only.hpp"
 #include "casty/core/request.hpp"
 #include "casty/wire/codec.hpp"
 #include "casty/wire/detail/names.hpp"
@@ -78,6 +79,7 @@ struct locked_route {
   const locked_type* request = nullptr;
   bool applies_defaults = false;
   bool replies_with_variant = false;  // a `verdict` has the same schema, but other JSON
+  bool is_read = false;
 };
 
 struct locked_program {
@@ -148,9 +150,10 @@ void lock_whole_types(locked_program& program, meta::type_list<Types...> types) 
 template <bool AppliesDefaults, class... Requests>
 void lock_routes(locked_program& program, meta::type_list<Requests...> requests) {
   detail::lock_types<false>(program, requests);
-  program.routes.insert(program.routes.end(),
-                        {locked_route{&locked_as_sent<Requests>, AppliesDefaults,
-                                      replies_with_variant<Requests>}...});
+  program.routes.insert(
+      program.routes.end(),
+      {locked_route{&locked_as_sent<Requests>, AppliesDefaults, replies_with_variant<Requests>,
+                    casty::detail::declared_read_only<Requests>}...});
 }
 
 // Nodes compare the name in the schema. For entities, they also compare the C++ name.

@@ -5,6 +5,7 @@
 #include <type_traits>
 
 #include "casty/core/detail/diagnostic.hpp"
+#include "casty/core/read_only.hpp"
 #include "casty/meta/copyable.hpp"
 #include "casty/persistence/entity_context.hpp"
 #include "casty/persistence/event_sourcing.hpp"
@@ -57,6 +58,15 @@ struct watched_handler_cannot_take_the_context : detail::diagnostic {
   static_assert(detail::is_free_of<watched_handler_cannot_take_the_context>,
                 "casty::watched: the handler of a watched request must not change the entity; "
                 "remove its context parameter");
+};
+
+// diagnostic
+/// Diagnostic for a request that is declared `read_only`, if its handler could change the entity.
+template <class Request>
+struct read_only_handler_cannot_take_the_context : detail::diagnostic {
+  static_assert(detail::is_free_of<read_only_handler_cannot_take_the_context>,
+                "casty::read_only: the handler of a read must not change the entity; remove its "
+                "context parameter, or the request's declaration of access");
 };
 
 // diagnostic
@@ -237,6 +247,8 @@ struct short_rules<State, Events, Commands, meta::type_list<Handlers...>> {
                                       typename reply_or_none<Message>::type, void>;
     if constexpr (is_watch<Message>) {
       return check_watch<typename watch_traits<Message>::request>();
+    } else if constexpr (declared_read_only<Message> && form<Message>::takes_context) {
+      return complaint<read_only_handler_cannot_take_the_context, Message>{};
     } else if constexpr (hides_its_reply_to<Message, returned>) {
       return complaint<entity_cannot_reach_the_reply_to_of, Message>{};
     } else if constexpr (skips<Message> && !std::is_void_v<returned>) {
