@@ -3,6 +3,8 @@
 /// knows no socket.
 #pragma once
 
+#include <cstddef>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -10,26 +12,14 @@
 #include <variant>
 #include <vector>
 
+#include "http/admission.hpp"
+#include "http/event_streams.hpp"
 #include "http/problems.hpp"
-#include "http/route_table.hpp"
+#include "http/route_registry.hpp"
 #include "observe/access.hpp"
 #include "runtime/services/measures.hpp"
 
 namespace casty::http {
-
-struct request_head {
-  std::string method;
-  observe::http_request access;
-  std::string content_type;
-  std::vector<std::string> keys;  // each `Idempotency-Key`
-};
-
-/// A request whose head is accepted.
-struct admitted_request {
-  std::shared_ptr<const route> to;
-  std::string id;
-  detail::request_key key;
-};
 
 struct ask_outcome {
   std::uint64_t connection = 0;
@@ -45,25 +35,36 @@ class dispatcher {
 
   [[nodiscard]] const std::string& address() const noexcept { return rules_.address(); }
   /// @throws  Like `http_gateway::expose`.
-  void add(const std::vector<route>& routes);
+  void add(const std::vector<route>& routes) { routes_.add(routes); }
   [[nodiscard]] std::string openapi() const;
 
   /// A response if the body is not needed.
   [[nodiscard]] std::variant<admitted_request, response> admit(const request_head& head) const;
   /// A response if the body is refused. Otherwise `answer` gets the end of the ask.
+  ///
+  /// @param reserve  Charges the bytes of the decoded message; false if they exceed the budget.
   [[nodiscard]] std::optional<response> send(const admitted_request& request, std::string_view body,
-                                             const detail::http_answer& answer);
+                                             const detail::http_answer& answer,
+                                             const std::function<bool(std::size_t)>& reserve);
+  /// Returns a subscription, whose destruction ends the events, or the response that refuses it.
+  [[nodiscard]] std::variant<std::shared_ptr<void>, response> open_stream(
+      const admitted_request& request, const observe::http_responder& responder);
   [[nodiscard]] response respond(const admitted_request& request, const ask_outcome& outcome);
 
  private:
-  [[nodiscard]] admitted_request checked(const request_head& head, std::string_view path) const;
+  [[nodiscard]] response description_for(const request_head& head) const;
+  [[nodiscard]] response response_to_reply(const admitted_request& request, std::string_view reply);
+  /// Call it in a handler of the exception.
+  [[nodiscard]] response not_sent(const admitted_request& request);
   [[nodiscard]] response failed(const admitted_request& request, const error& failure);
+  void log_failure(const admitted_request& request, const error& failure, unsigned status);
 
   actor_system& system_;
   http_options options_;
   observe::access_rules rules_;
-  detail::locked<std::shared_ptr<const route_table>> routes_;
+  route_registry routes_;
   std::map<std::pair<const route*, errc>, detail::log_limit> failure_logs_;
+  event_streams streams_;
 };
 
 }  // namespace casty::http

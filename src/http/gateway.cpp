@@ -3,6 +3,7 @@
 #include "core/containers.hpp"
 #include "core/reject_if.hpp"
 #include "http/dispatcher.hpp"
+#include "http/rejections.hpp"
 #include "http/server.hpp"
 
 namespace casty {
@@ -33,10 +34,12 @@ void http_gateway::add(std::string_view type, const std::vector<detail::http_rou
             "a type that is not event-sourced has no keys, and is exposed by its sharded_ref");
   std::vector<detail::http_route> usable = routes;
   std::erase_if(usable, [](const detail::http_route& each) { return each.ask_once == nullptr; });
-  parts_->requests.add(transformed(usable, [&](const detail::http_route& each) {
+  const auto added = transformed(usable, [&](const detail::http_route& each) {
     return http::route{std::string(type), each, target, options,
                        wire::detail::make_forms(each.request.description, *each.request.names)};
-  }));
+  });
+  http::check_statuses(options.statuses, added);
+  parts_->requests.add(added);
 }
 
 }  // namespace casty

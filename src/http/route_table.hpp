@@ -3,13 +3,16 @@
 #pragma once
 
 #include <algorithm>
+#include <cstddef>
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "casty/http/gateway.hpp"
 #include "wire/form_tree.hpp"
+#include "wire/json_query.hpp"
 #include "wire/json_reader.hpp"
 
 namespace casty::http {
@@ -30,6 +33,22 @@ struct route {
   [[nodiscard]] wire::omitted_fields omitted() const noexcept {
     return options.applies_defaults ? wire::omitted_fields::initialized
                                     : wire::omitted_fields::empty;
+  }
+  /// The first required field that a query cannot express; empty if there is none.
+  [[nodiscard]] std::string_view field_needing_body() const {
+    const wire::form& request = *forms->root();
+    for (std::size_t at = 0; at < request.parts.size(); ++at) {
+      const wire::form& field = *request.parts[at];
+      if (field.kind != wire::form_kind::reply && !wire::is_scalar(field) &&
+          !wire::may_be_omitted(request, at, omitted())) {
+        return request.words[at];
+      }
+    }
+    return {};
+  }
+  [[nodiscard]] bool has_get() const { return typed.is_read && field_needing_body().empty(); }
+  [[nodiscard]] bool has_stream() const noexcept {
+    return typed.watch != nullptr && options.is_event_sourced;
   }
 
   std::string type;

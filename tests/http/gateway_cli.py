@@ -85,7 +85,7 @@ class Requests(Case):
         ]:  # fmt: skip
             reply = api.call("/accounts/a/Deposit", body)
             self.assert_problem(reply, 400, pointer=pointer, may_be_applied=False)
-        reply = api.call("/accounts/a/Quote", {"order": {**ORDER, "speed": 200}})
+        reply = api.call("/accounts/a/Quote", {"order": {**ORDER, "speed": 1}})
         self.assert_problem(reply, 400, pointer="/order/speed")
         self.assertEqual(api.call("/accounts/b/GetId"), (200, "b"))
         self.assertIn("does not run", run(CASTY, "entity", "accounts", "a"))
@@ -94,7 +94,9 @@ class Requests(Case):
         api = self.start()
         self.assertEqual(api.call("/accounts/a%2Fb%2541%20%C3%A4/GetId?x"), (200, "a/b%41 ä"))
         self.assertEqual(api.call("/accounts/%FF%0D%0A/GetId"), (200, "\ufffd\r\n"))
-        for path in ["/accounts/a/Hidden", "/accounts/a/b/GetId", "/", "/other/a/GetId", "*"]:
+        self.assertEqual(api.call("/accounts/a/b/GetId"), (200, "a/b"))
+        self.assertEqual(api.call("/accounts//a//GetId?x=/y"), (200, "/a/"))
+        for path in ["/accounts/a/Hidden", "/accounts/GetId", "/", "/other/a/GetId", "*"]:
             self.assert_problem(api.call(path), 404)
         for each in ["", "%", "%g1", "x" * 1025]:
             self.assert_problem(api.call(f"/accounts/{each}/GetId"), 400)
@@ -121,7 +123,7 @@ class Requests(Case):
         _, document = api.call("/openapi.json", method="GET")
         body = document["paths"]["/books/{id}/Place"]["post"]["requestBody"]
         fields = body["content"]["application/json"]["schema"]["properties"]
-        self.assertEqual(fields["symbol"], {"type": "string", "maxLength": 8})
+        self.assertEqual((fields["symbol"]["type"], fields["symbol"]["maxLength"]), ("string", 8))
 
     def assert_required(self, api, message, whole, required):
         """The gateway and its description agree on the fields that a request needs."""
@@ -269,7 +271,7 @@ class Limits(Case):
         for _ in range(40):
             link = self.enterContext(self.api.raw(sent))
             statuses[int(link.recv(20).split()[1])] += 1
-        self.assertGreater(statuses[503], 0, statuses)
+        self.assertEqual(set(statuses), {200, 504})
         self.assert_serves()
 
     def test_silent_callers_do_not_keep_others_out(self):

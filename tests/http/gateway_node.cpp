@@ -1,7 +1,8 @@
 // A node or a client with a gateway. It prints the port, and runs until a signal.
 //
 // usage: gateway_node CONFIG [client] [text] [books] [defaults] [token=FILE] [host=HOST]
-//                     [connections=N]
+//                     [connections=N] [allow=HOST] [structured] [boards] [shelves] [steps=FIFO]
+//                     [started]
 #include "casty/http/gateway.hpp"
 
 #include <algorithm>
@@ -9,6 +10,7 @@
 #include <cstdint>
 #include <cstdlib>
 #include <exception>
+#include <fstream>
 #include <future>
 #include <iostream>
 #include <map>
@@ -20,6 +22,8 @@
 #include "casty/cluster.hpp"
 #include "casty/config/load.hpp"
 #include "casty/persistence.hpp"
+#include "http/boards.hpp"
+#include "http/shelves.hpp"
 #include "support/adapted_types.hpp"
 #include "support/json_types.hpp"
 
@@ -46,8 +50,9 @@ struct Account : casty::protocol<Deposit, Withdraw, GetId, Quote, Note, Repeat, 
 struct Booked { Money cents; Speed speed; };
 struct Balance { Money cents; };
 
+struct Wide { std::optional<std::string> a, b, c, d, e, f, g, h, i, j; };
 struct Wait { std::chrono::milliseconds span; std::optional<std::string> padding;
-              casty::reply_to<bool> reply_to; };
+              std::optional<std::vector<Wide>> rows; casty::reply_to<bool> reply_to; };
 // clang-format on
 
 constexpr casty::entity_type<Account> accounts("accounts");
@@ -144,20 +149,59 @@ void require_refusal(casty::errc code, const Call& call) {
   throw std::logic_error("a wrong use of the gateway was accepted");
 }
 
+void expose_shelves(casty::http_gateway& api) {
+  using namespace shelves_test;
+  using statuses = std::vector<casty::rejection_status>;
+  for (const statuses& wrong :
+       {statuses{{"not_fuond", 404}}, statuses{{"Gone", 410}}, statuses{{"", 404}},
+        statuses{{"not_found", 503}}, statuses{{"not_found", 404}, {"not_found", 410}}}) {
+    require_refusal(casty::errc::bad_argument,
+                    [&] { api.expose<Count>(shelves, {.statuses = wrong}); });
+  }
+  api.expose<Stock, Take, List, Count, Check>(shelves,
+                                              {.statuses = {{"not_found", 404}, {"Gone", 410}}});
+  constexpr casty::expose_options constant{.requires_key = true, .applies_defaults = true};
+  api.expose<Echo>(shelves, constant);
+}
+
+// Takes each step of its start when a line arrives in the pipe.
+int serve_in_steps(casty::actor_system& system, const std::string& pipe) {
+  casty::http_gateway api(system);
+  std::cout << api.port() << '\n' << std::flush;
+  std::ifstream steps(pipe);
+  steps.ignore();
+  api.expose<GetId>(accounts);
+  steps.ignore();
+  api.expose<Deposit>(accounts);
+  return system.run_until_signal() ? 0 : 1;
+}
+
 int serve(casty::actor_system& system, const casty::sharded_ref<Wait>& waiters,
           std::map<std::string, std::string> given) {
+  if (given.contains("steps")) {
+    return serve_in_steps(system, given["steps"]);
+  }
   given.insert({{"host", "127.0.0.1"}, {"connections", "1024"}});
   casty::http_gateway api(
       system, {.host = given["host"],
                .token_file = given["token"],
                .int64_as_text = given.contains("text"),
-               .connections_max = static_cast<std::uint32_t>(std::stoul(given["connections"]))});
+               .connections_max = static_cast<std::uint32_t>(std::stoul(given["connections"])),
+               .allowed_hosts = given.contains("allow") ? std::vector{given["allow"]}
+                                                        : std::vector<std::string>(),
+               .structured_keys = given.contains("structured")});
   api.expose<Deposit, GetId, Quote, Note, Repeat>(accounts);
   api.expose<Withdraw>(accounts, {.requires_key = true});
   api.expose<Wait>(waiters, {.is_event_sourced = false, .deadline = 3s});
   if (given.contains("books")) {
     api.expose<adapted::Place, adapted::Find, Bid>(
         books, {.applies_defaults = given.contains("defaults")});
+  }
+  if (given.contains("boards")) {
+    boards_test::expose(api);
+  }
+  if (given.contains("shelves")) {
+    expose_shelves(api);
   }
   require_refusal(casty::errc::name_taken, [&] { api.expose<Hidden, Deposit>(accounts); });
   require_refusal(casty::errc::bad_argument,
@@ -183,7 +227,17 @@ int run(const std::vector<std::string>& words) {
   if (given.contains("books")) {
     node.host(books, book(), {.num_shards = 1});
   }
-  return serve(node, node.spawn(behaviors::sharded(waiter, {.num_shards = 3}), "waiters"), given);
+  if (given.contains("boards")) {
+    boards_test::host(node);
+  }
+  if (given.contains("shelves")) {
+    node.host(shelves_test::shelves, shelves_test::shelf(), {.num_shards = 1});
+  }
+  const auto waiters = node.spawn(behaviors::sharded(waiter, {.num_shards = 3}), "waiters");
+  if (given.contains("started")) {
+    node.started();
+  }
+  return serve(node, waiters, given);
 }
 
 }  // namespace gateway_test

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "casty/core/detail/diagnostic.hpp"
+#include "casty/core/read_only.hpp"  // IWYU pragma: export
 #include "casty/http/detail/typed_route.hpp"
 #include "casty/sharding/entity_type.hpp"
 
@@ -44,6 +45,18 @@ struct http_options {
   std::string token_file = {};
   bool int64_as_text = false;            ///< see `json_options`
   std::uint32_t connections_max = 1024;  ///< but at most a quarter of `ulimit -n`
+  /// Without `token_file`, the header `Host` must name the loopback or one of these hosts. List the
+  /// names that a reverse proxy passes on, without ports.
+  std::vector<std::string> allowed_hosts = {};
+  /// Reads a quoted `Idempotency-Key` as a structured field (RFC 8941): decodes its escapes, and
+  /// ignores its parameters. With false, both are a part of the key.
+  bool structured_keys = false;
+};
+
+/// The HTTP status for one reason of a `verdict`.
+struct rejection_status {
+  std::string reason;  ///< an enumerator, or an alternative of a variant, as the JSON names it
+  int status = 409;    ///< 400, 402, 403, 404, 409, 410 or 422
 };
 
 struct expose_options {
@@ -56,13 +69,20 @@ struct expose_options {
   /// of nested structs, get their default member initializers. So a message can gain a last field
   /// without breaking its callers. With false, only optionals may be omitted, and are then empty.
   bool applies_defaults = false;
+  /// The statuses of rejections, such as `{{"not_found", 404}}`. All other reasons get 409. Each
+  /// listed reason must belong to at least one of the exposed requests.
+  std::vector<rejection_status> statuses = {};
 };
 
 /// An HTTP server with one thread. It serves `POST /TYPE/ID/Message` with the fields of the message
-/// as JSON, and `GET /openapi.json`. docs/http.md has the replies and the limits.
+/// as JSON, and `GET /openapi.json`. A `read_only` message also has GET, with its fields in the
+/// query. docs/http.md has the replies and the limits.
 ///
 ///     casty::http_gateway api(node, {.port = 8080});
 ///     api.expose<Deposit, GetBalance>(accounts);
+///
+/// While the program starts, an unknown route gets 503 instead of 404. After the last `expose`,
+/// call `run_until_signal`, or `started` on a node, to end that phase at once.
 ///
 /// When the system terminates, and at its own end, it answers its open requests first. Destroy it
 /// before its system.

@@ -232,6 +232,7 @@ struct clustered_actor_system::parts {
     node.finish_jobs = [this](duration timeout) { return finish_jobs(timeout); };
     node.leave_cluster = [this] { leave_cluster(); };
     node.program_started = [this, &system, has_storage = !options.storage.empty()] {
+      ++node.start_declarations;
       detail::services_of(system)->measures.is_ready_without_observer = has_storage;
       platform->transport().post([this] { membership->program_started(); });
     };

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <functional>
 
 #include "casty/core/detail/envelope.hpp"
@@ -39,7 +40,9 @@ class node_link {
   /// Set by `leave_cluster`: data in memory ends with this node, although other nodes stay.
   bool has_lost_copies = false;
   /// See `clustered_actor_system::started`.
-  std::function<void()> program_started = [] {};
+  std::function<void()> program_started = [this] { ++start_declarations; };
+  /// Counts the calls of `program_started`.
+  std::atomic<std::uint64_t> start_declarations = 0;
   /// From this time on, `is_behind` is false for all nodes; 0 before the first flood.
   /// See `node::note_slow_refusal`.
   std::atomic<std::int64_t> behind_until_ns = 0;

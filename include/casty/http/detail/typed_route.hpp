@@ -10,10 +10,13 @@
 #include <type_traits>
 #include <utility>
 
+#include "casty/core/read_only.hpp"
+#include "casty/http/detail/typed_watch.hpp"
 #include "casty/persistence/verdict.hpp"
 #include "casty/runtime/system.hpp"
 #include "casty/sharding/detail/shard_region.hpp"
 #include "casty/wire/detail/reply_member.hpp"
+#include "casty/wire/detail/sorted_tables.hpp"
 #include "casty/wire/json.hpp"
 
 namespace casty {
@@ -71,7 +74,12 @@ struct http_route {
   bool has_verdict;
   sender ask_once;     // null if the request gets no route
   sender ask_plainly;  // may be null
+  bool is_read = false;
+  http_watch watch = nullptr;  // only for a read that the protocol lists as `watched`
 };
+
+/// Throws if the decoder of a request has left bytes, and so has misread the request.
+void check_fields_are_read(wire::input_archive& fields);
 
 template <class Field>
 struct exposed_part {
@@ -101,12 +109,19 @@ auto find_route_complaint() {
 template <class Message>
 using route_complaint = typename decltype(detail::find_route_complaint<Message>())::type;
 
-template <class Reply>
+// Equal replies to a read need equal bytes on all gateways, because their hash is the ETag.
+template <bool IsRead, class Reply>
 void answer_with(future<Reply> asked, const http_answer& answer) {
   std::move(asked).then([answer](result<Reply> reply) {
     try {
       wire::byte_buffer bytes;
-      wire::encode_stored(bytes, reply.value());
+      if constexpr (IsRead) {
+        // NOLINTNEXTLINE(misc-const-correctness): the encoder changes it
+        wire::detail::sorted_tables sorted;
+        wire::encode_stored(bytes, reply.value());
+      } else {
+        wire::encode_stored(bytes, reply.value());
+      }
       answer.succeed(bytes.view());
     } catch (...) {
       answer.fail();
@@ -126,6 +141,10 @@ class typed_route {
     if constexpr (HasPlainAsk) {
       made.ask_plainly = &ask<false>;
     }
+    if constexpr (declared_read_only<Message>) {
+      made.is_read = true;
+      made.watch = detail::watch_of<Protocol, Message>();
+    }
     return made;
   }
 
@@ -142,14 +161,15 @@ class typed_route {
   template <bool IsRepeated>
   static void ask(wire::input_archive& fields, const http_call& call) {
     addressed request{wire::detail::maker<Message>::make(fields)};
+    detail::check_fields_are_read(fields);
     if constexpr (IsRepeated) {
-      detail::answer_with(
+      detail::answer_with<declared_read_only<Message>>(
           detail::ask_repeated<future, Protocol, Message>(call.system, call.route, call.key,
                                                           request_lambda<addressed>{request}),
           call.answer);
     } else {
       const auto entity = entity_access::in_shard<Protocol>(call.route.shard, call.route.id);
-      detail::answer_with(
+      detail::answer_with<declared_read_only<Message>>(
           entity.template ask_from<future, Message>(call.system, request_lambda<addressed>{request})
               .within(call.route.deadline),
           call.answer);

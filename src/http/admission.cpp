@@ -1,0 +1,183 @@
+#include "http/admission.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <cstddef>
+#include <optional>
+#include <utility>
+
+#include "core/error_detail.hpp"
+#include "http/event_streams.hpp"
+#include "http/idempotency_key.hpp"
+#include "observe/query.hpp"
+
+namespace casty::http {
+
+namespace {
+
+[[noreturn]] void refuse_request(std::string detail) {
+  throw problem{400, "bad_request", std::move(detail)};
+}
+
+// Browsers cannot send this type to another site without asking that site first.
+bool is_json_type(std::string type) {
+  type.resize(std::min(type.find_first_of("; \t"), type.size()));
+  return std::ranges::equal(type, std::string_view("application/json"), {},
+                            [](unsigned char letter) { return std::tolower(letter); });
+}
+
+detail::request_key key_in(const request_head& head, const expose_options& options,
+                           bool is_structured) {
+  if (head.keys.empty() && !options.requires_key) {
+    return {};
+  }
+  if (head.keys.size() != 1 || !options.is_event_sourced) {
+    refuse_request(options.is_event_sourced ? "the request needs exactly one Idempotency-Key"
+                                            : "this type cannot remember an Idempotency-Key");
+  }
+  return key_of_header(head.keys.front(), is_structured);
+}
+
+struct route_path {
+  route_table::key_type names;
+  std::string_view encoded_id;
+};
+
+// The id may contain slashes, because a proxy that rewrites the path decodes "%2F".
+route_path split_route_path(std::string_view path) {
+  const std::size_t type_end = path.find('/', 1);
+  const std::size_t id_end = path.rfind('/');
+  if (!path.starts_with('/') || type_end >= id_end) {
+    throw no_route_problem();
+  }
+  return {{observe::percent_decoded(path.substr(1, type_end - 1)),
+           observe::percent_decoded(path.substr(id_end + 1))},
+          path.substr(type_end + 1, id_end - type_end - 1)};
+}
+
+std::string entity_id_in(const route_path& path) {
+  std::string id = observe::percent_decoded(path.encoded_id);
+  try {
+    id.empty() ? refuse_request("the id is empty") : detail::check_entity_id(id);
+  } catch (const error& refused) {
+    refuse_request(std::string(detail::detail_of(refused)));
+  }
+  return id;
+}
+
+// The names and values are still percent-encoded. A plus sign is a space, as in an HTML form.
+std::vector<wire::query_parameter> split_query(std::string_view query) {
+  std::vector<wire::query_parameter> parameters;
+  while (!query.empty()) {
+    std::string pair(query.substr(0, query.find('&')));
+    query.remove_prefix(std::min(pair.size() + 1, query.size()));
+    std::ranges::replace(pair, '+', ' ');
+    if (const std::size_t sign = pair.find('='); !pair.empty()) {
+      parameters.emplace_back(pair.substr(0, sign),
+                              sign == std::string::npos ? "" : pair.substr(sign + 1));
+    }
+  }
+  return parameters;
+}
+
+std::optional<std::string> field_named(const wire::form& request, std::string_view encoded_name) {
+  try {
+    std::string name = observe::percent_decoded(encoded_name);
+    for (std::size_t at = 0; at < request.parts.size(); ++at) {
+      if (request.words[at] == name && request.parts[at]->kind != wire::form_kind::reply) {
+        return name;
+      }
+    }
+    return std::nullopt;
+  } catch (const observe::query_failure&) {
+    return std::nullopt;
+  }
+}
+
+// Other parameters are ignored even if they are malformed: callers add them for logs and proxies.
+void check_post(const admitted_request& request, const request_head& head, std::string_view query) {
+  if (!is_json_type(head.content_type)) {
+    throw problem{415, "bad_content_type", "send Content-Type: application/json"};
+  }
+  for (const wire::query_parameter& each : split_query(query)) {
+    if (const auto field = field_named(*request.to->forms->root(), each.first)) {
+      throw problem{400, "bad_query", "a POST does not read the query; send the field in the body",
+                    false, '/' + *field};
+    }
+  }
+}
+
+void complete_get(admitted_request& request, const request_head& head, std::string_view query) {
+  if (head.has_body) {
+    refuse_request("a GET has no body; send the fields as query parameters, or use POST");
+  }
+  request.is_get = true;
+  for (const auto& [name, value] : split_query(query)) {
+    request.parameters.emplace_back(observe::percent_decoded(name),
+                                    observe::percent_decoded(value));
+  }
+  if (accepts_event_stream(head.accept)) {
+    request.is_stream = request.to->has_stream();
+    const bool takes_json = head.accept.find("application/json") != std::string::npos ||
+                            head.accept.find("*/*") != std::string::npos;
+    if (!request.is_stream && !takes_json) {
+      throw not_watched_problem();
+    }
+  }
+}
+
+response refuse_method_of(const route& target) {
+  if (target.has_get()) {
+    return method_refusal("GET, HEAD, POST");
+  }
+  return method_refusal("POST", target.typed.is_read
+                                    ? "a query cannot express the required field '" +
+                                          std::string(target.field_needing_body()) + "'"
+                                    : "the message is not declared as casty::read_only");
+}
+
+}  // namespace
+
+bool is_get_or_head(const request_head& head) noexcept {
+  const std::string_view method = head.method;
+  return method == "GET" || method == "HEAD";
+}
+
+response method_refusal(std::string_view allowed, const std::string& cause) {
+  response made = response_of(
+      {405, "bad_method", cause + (cause.empty() ? "use " : "; use ") + std::string(allowed)});
+  made.allowed_method = allowed;
+  return made;
+}
+
+std::variant<admitted_request, response> admit_to_route(const request_head& head,
+                                                        const route_registry& routes,
+                                                        const http_options& options) {
+  const std::string_view target = head.access.target;
+  const std::size_t mark = target.find('?');
+  const std::string_view query = mark == std::string_view::npos ? "" : target.substr(mark + 1);
+  try {
+    const route_path path = split_route_path(target.substr(0, mark));
+    admitted_request request{routes.find(path.names), entity_id_in(path)};
+    if (head.method == "POST") {
+      check_post(request, head, query);
+      request.key = key_in(head, request.to->options, options.structured_keys);
+    } else if (is_get_or_head(head) && request.to->has_get()) {
+      complete_get(request, head, query);
+    } else {
+      return refuse_method_of(*request.to);
+    }
+    request.conditions = {head.if_match, head.if_none_match};
+    if (!request.is_get || request.is_stream) {
+      refuse_preconditions(request.conditions);
+    }
+    return request;
+  } catch (const problem& found) {
+    return response_of(found);
+  } catch (const observe::query_failure&) {
+    return response_of(
+        {400, "bad_request", "two hexadecimal digits must follow each % in the URL"});
+  }
+}
+
+}  // namespace casty::http
