@@ -93,7 +93,7 @@ form_kind kind_of_container(const form& made) {
     case schema_kind::list:
       return made.names != nullptr && is_byte ? form_kind::bytes : form_kind::list;
     case schema_kind::array:
-      return made.names != nullptr && made.names->is_c_string && first.kind == form_kind::character
+      return made.has(detail::type_trait::c_string) && first.kind == form_kind::character
                  ? form_kind::c_string
                  : form_kind::list;
     case schema_kind::map:

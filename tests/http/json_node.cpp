@@ -73,9 +73,9 @@ struct Store { casty::reply_to<bool> reply_to; Cached cached; std::int32_t cents
 struct Mirror : casty::protocol<Echo, Drop, Store> {};
 
 casty::behavior<Mirror> mirror(const std::string& /*id*/) {
-  return casty::behaviors::receive<Mirror>([](Echo m) { m.reply_to.tell(std::move(m.values)); },
-                                           [](const Drop& m) { m.reply_to.tell(true); },
-                                           [](const Store& m) { m.reply_to.tell(true); });
+  return casty::behaviors::receive<Mirror>([](Echo m) { return std::move(m.values); },
+                                           [](const Drop& /*m*/) { return true; },
+                                           [](const Store& /*m*/) { return true; });
 }
 
 int serve(const std::vector<std::string>& words) {

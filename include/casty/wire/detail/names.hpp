@@ -29,6 +29,7 @@ enum class type_trait : std::uint8_t {
   none,
   vector,
   deque,
+  c_string,    // a built-in array of `char`
   flags,       // an enum with its own `operator|`
   names_only,  // an enum with that option in its `casty::schema`
 };
@@ -45,7 +46,6 @@ struct type_names {
   /// Of a class with functions for cereal: true for its name, and for its former names.
   bool (*is_called)(std::string_view name);
   bool was_stored_empty;
-  bool is_c_string;  // a built-in array of `char`
   type_trait trait;
   std::size_t object_bytes;
 };
@@ -188,11 +188,6 @@ template <derived_layout Struct>
   requires made_from_blank<Struct>
 inline constexpr std::size_t required_fields_of<Struct> = required_in_blank<Struct>;
 
-template <class Type>
-inline constexpr bool is_c_string = false;
-template <std::size_t Extent>
-inline constexpr bool is_c_string<char[Extent]> = true;
-
 template <class Enum>
 concept marked_names_only = requires { requires schema<Enum>::names_only; };
 template <class Enum>
@@ -205,6 +200,8 @@ template <class Part, class Allocator>
 inline constexpr type_trait trait_of<std::vector<Part, Allocator>> = type_trait::vector;
 template <class Part, class Allocator>
 inline constexpr type_trait trait_of<std::deque<Part, Allocator>> = type_trait::deque;
+template <std::size_t Extent>
+inline constexpr type_trait trait_of<char[Extent]> = type_trait::c_string;
 template <fixed_enum Enum>
 inline constexpr type_trait trait_of<Enum> = marked_names_only<Enum> ? type_trait::names_only
                                              : has_bitwise_or<Enum>  ? type_trait::flags
@@ -239,7 +236,6 @@ constinit const type_names names_of<Type>::value = {
     enum_codec_of<Type>,
     name_test_of<Type>,
     was_stored_empty<Type>,
-    is_c_string<Type>,
     trait_of<Type>,
     sizeof(Type)};
 
