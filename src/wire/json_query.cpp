@@ -48,7 +48,11 @@ std::string json_of_parameter(const form& request, const query_parameter& parame
   const form_kind kind = without_optional(*request.parts[at]).kind;
   const bool is_text =
       kind == form_kind::text || kind == form_kind::c_string || kind == form_kind::character;
-  if (!is_text && value.find(' ') != std::string::npos) {
+  // A time can have a '+' only after its seconds.
+  const bool is_time = kind == form_kind::time || kind == form_kind::date;
+  const std::size_t first_plus = is_time ? std::string_view("2027-01-31T12:00:00").size() : 0;
+  if (const std::size_t space = value.find(' ');
+      !is_text && space != std::string::npos && space >= first_plus) {
     throw json_error('/' + name, "the value contains a space; in a query, write '+' as %2B");
   }
   const bool is_token = kind == form_kind::boolean

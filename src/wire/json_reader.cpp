@@ -502,13 +502,6 @@ request_bytes read_request(const form& request, std::string_view json, omitted_f
   return json_reader(request, json, json_source::request, omitted).whole();
 }
 
-std::string read_json(const form& type, std::string_view json, unnamed_values rule,
-                      omitted_fields omitted) {
-  const auto source =
-      rule == unnamed_values::refused ? json_source::request : json_source::from_json;
-  return json_reader(type, json, source, omitted).whole().bytes;
-}
-
 }  // namespace wire
 
 }  // namespace casty

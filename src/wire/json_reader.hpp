@@ -11,9 +11,6 @@
 
 namespace casty::wire {
 
-/// Numbers for an enum that has names. casty cannot tell whether one above 127 has an enumerator.
-enum class unnamed_values : bool { refused, accepted };
-
 /// The rule for the fields that an object lacks.
 enum class omitted_fields : bool {
   empty,  ///< Only an optional may be missing, and is then empty.
@@ -50,9 +47,5 @@ struct request_bytes {
 /// @throws  `json_error`; `json_too_large` above `request_memory_max`.
 [[nodiscard]] request_bytes read_request(const form& request, std::string_view json,
                                          omitted_fields omitted);
-
-/// @throws  `json_error`.
-[[nodiscard]] std::string read_json(const form& type, std::string_view json, unnamed_values rule,
-                                    omitted_fields omitted = omitted_fields::empty);
 
 }  // namespace casty::wire

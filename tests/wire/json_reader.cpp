@@ -181,6 +181,7 @@ TEST_CASE("wire/json_query: a wrong parameter is named") {
   CHECK(search({{"page", "1"}}).starts_with("/page: the name is unknown"));
   CHECK(search({{"ids", "[1]"}}).starts_with("/ids: a query cannot hold"));
   CHECK(search({{"since", "2027-01-31T12:00:00 01:00"}}).ends_with("write '+' as %2B"));
+  CHECK(search({{"since", "2027-01-31 12:00:00+01:00"}}).starts_with("/since: a T must"));
 }
 
 }  // namespace json_reader_test
