@@ -23,9 +23,9 @@
 #include "casty/config/load.hpp"
 #include "casty/persistence.hpp"
 #include "http/boards.hpp"
-#include "http/shelves.hpp"
 #include "support/adapted_types.hpp"
 #include "support/json_types.hpp"
+#include "support/shelves.hpp"
 
 namespace gateway_test {
 

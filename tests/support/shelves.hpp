@@ -26,7 +26,8 @@ using Taken = casty::verdict<casty::done, std::variant<Busy, Gone>>;
 using Echoed = std::tuple<std::string, std::optional<bool>, int>;
 
 // The member `access` of these two requests has no meaning for casty.
-struct Stock { std::string item; std::optional<int> access; casty::reply_to<casty::done> reply_to; };
+struct Stock { std::string item; std::optional<int> access;
+               casty::reply_to<casty::done> reply_to; };
 struct Take { using access = int; int year; casty::reply_to<Taken> reply_to; };
 
 struct List { using access = casty::read_only; std::optional<std::uint8_t> buckets;
