@@ -3,26 +3,22 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
-#include <chrono>
 #include <functional>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include <fcntl.h>
 #include <sys/resource.h>
 
-#include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <boost/asio/thread_pool.hpp>
-
 #include "core/reject_if.hpp"
-#include "http/connection.hpp"
 #include "observe/node_source.hpp"
+#include "observe/station.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/services/thread_name.hpp"
+#include "runtime/system/engine.hpp"
 
 namespace casty {
 
@@ -76,12 +72,9 @@ namespace http {
 
 namespace {
 
-namespace asio = boost::asio;
-using asio::ip::tcp;
-
-constexpr std::int64_t drain_ticks_max = 5 * ticks_a_second;
-constexpr std::int64_t refusal_log_ticks = 10 * ticks_a_second;
-constexpr std::int64_t refusal_finding_ticks = 30 * ticks_a_second;
+constexpr duration drain_max = duration::seconds(5);
+constexpr duration refusal_log_interval = duration::seconds(10);
+constexpr duration refusal_finding_span = duration::seconds(30);
 
 // The node needs descriptors for its peers and files.
 std::size_t connections_allowed(std::uint32_t wanted) {
@@ -97,7 +90,9 @@ struct gateway_meter final : observe::finding_source {
   void add_metrics(detail::metric_list& to) override {
     to.add({"http_connections", "Open connections of HTTP gateways."}, {}, connections.load());
     for (std::size_t status = 0; status < statuses; ++status) {
-      if (const std::uint64_t count = responses.at(status); count != 0) {
+      // Prometheus misses the first errors of a series that does not begin with 0.
+      const bool has_alert = status == 500 || status == 503 || status == 504;
+      if (const std::uint64_t count = responses.at(status); count != 0 || has_alert) {
         to.add({"http_responses_total", "Responses of HTTP gateways."},
                {{"status", std::to_string(status)}}, count);
       }
@@ -105,216 +100,207 @@ struct gateway_meter final : observe::finding_source {
   }
 
   void add_findings(std::vector<observe::finding>& to) override {
-    if (finding_ticks_left > 0) {
+    if (system->now().count() < finding_ends_at) {
       to.push_back({"full_gateway", "The gateway at port " + std::to_string(port) +
                                         " has run out of connections. Look for slow entities on "
                                         "all nodes, or raise connections_max and ulimit -n."});
     }
   }
 
-  std::uint16_t port = 0;  // constant once the meter is listed
-  std::atomic<std::int64_t> finding_ticks_left = 0;
+  // Both are constant once the meter is listed.
+  const detail::system_services* system = nullptr;
+  std::uint16_t port = 0;
+  std::atomic<std::int64_t> finding_ends_at = INT64_MIN;
   std::atomic<std::size_t> connections = 0;
   std::array<std::atomic<std::uint64_t>, statuses> responses = {};
 };
 
-}  // namespace
-
-class server::loop final : private connection_host {
+// The server destroys it when it stops, and runs no posted work afterwards.
+class gateway_service final : public observe::http_service {
  public:
-  loop(actor_system& system, dispatcher& dispatching, const http_options& options)
+  gateway_service(actor_system& system, dispatcher& requests, observe::http_server& listener,
+                  std::size_t connections_max)
       : log_(system.log()),
-        connections_max_(connections_allowed(options.connections_max)),
-        acceptor_(io_, tcp::endpoint(asio::ip::make_address(dispatching.address()), options.port)),
-        port_(acceptor_.local_endpoint().port()) {
-    requests = &dispatching;
-    outcomes = std::make_shared<detail::http_outcomes>(
-        [this] { asio::post(io_, [this] { take_outcomes(); }); });
-    ::fcntl(acceptor_.native_handle(), F_SETFD, FD_CLOEXEC);
-    meter_->port = port_;
+        requests_(requests),
+        listener_(listener),
+        connections_max_(connections_max),
+        outcomes_(std::make_shared<detail::http_outcomes>(
+            [this, poster = listener.poster()] { poster.post([this] { take_outcomes(); }); })) {
+    meter_->system = detail::services_of(system);
+    meter_->port = listener.port();
     enlist(detail::services_of(system)->measures.sources, meter_);
-    accept();
-    await_tick();
-    asio::post(thread_, [this] { run(); });
+  }
+  ~gateway_service() override { outcomes_->close(); }
+
+  std::optional<response> admit(std::uint64_t connection, const request_head& head) override {
+    auto admitted = requests_.admit(head);
+    if (response* const given = std::get_if<response>(&admitted)) {
+      return std::move(*given);
+    }
+    callers_.at(connection).request = std::get<admitted_request>(std::move(admitted));
+    return std::nullopt;
   }
 
-  [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
-
-  void drain(termination_hold hold) {
-    asio::post(io_, [this, hold = std::move(hold)]() mutable {
-      hold_ = std::move(hold);
-      begin_drain();
-    });
+  observe::http_result serve(const request_head& /*head*/, std::string_view body,
+                             const observe::http_responder& responder) override {
+    caller& asker = callers_.at(responder.connection);
+    if (asker.request.is_stream) {
+      return open_stream(asker, responder);
+    }
+    const auto reserve = [&asker](std::size_t bytes) { return asker.message.resize(bytes); };
+    if (auto refusal =
+            requests_.send(asker.request, body, {outcomes_, responder.connection}, reserve)) {
+      asker.message.release();
+      return std::move(*refusal);
+    }
+    asker.is_asking = true;
+    return observe::deferred_response();
   }
 
-  void stop() {
-    asio::post(io_, [this] {
-      stops_at_ = tick + drain_ticks_max;
-      begin_drain();
-    });
-    thread_.join();
-    outcomes->close();
+  response explain(const observe::http_refusal& refusal) const override {
+    return response_of({refusal.status, refusal.code, refusal.detail, refusal.may_be_applied});
   }
 
- private:
-  // An exception, as for a lack of memory, leaves its connection to the timeouts.
-  void run() {
-    detail::name_this_thread("casty-http");
-    while (!io_.stopped()) {
-      try {
-        io_.run();
-      } catch (const std::exception& failed) {
-        log_.error("the gateway has lost a request", {{"reason", failed.what()}});
+  void on_open(std::uint64_t connection) override {
+    ++meter_->connections;
+    callers_.try_emplace(connection, listener_.budget());
+  }
+
+  void on_close(std::uint64_t connection) override {
+    --meter_->connections;
+    if (const auto found = callers_.find(connection); found != callers_.end()) {
+      streams_ -= found->second.subscription != nullptr ? 1 : 0;
+      found->second.has_left = true;
+      if (!found->second.is_asking) {
+        callers_.erase(found);
       }
     }
   }
 
-  void accept() {
-    is_accepting_ = true;
-    acceptor_.async_accept(io_, [this](const boost::system::error_code& failed, tcp_socket made) {
-      is_accepting_ = false;
-      if (!failed) {  // otherwise no descriptor may be left, and the next tick tries again
-        accept();
-        serve(std::move(made));
-      }
-    });
-  }
+  void on_response(unsigned status) override { ++meter_->responses.at(status); }
 
-  // Silent callers must not keep others out, so the one that has waited longest has to go.
-  void serve(tcp_socket socket) {
-    boost::system::error_code ignored;
-    ::fcntl(socket.native_handle(), F_SETFD, FD_CLOEXEC);
-    ignored = socket.non_blocking(true, ignored);
-    ignored = socket.set_option(tcp::no_delay(true), ignored);
-    if (connections_.size() >= connections_max_) {
-      const auto waited = [](const auto& each) { return each.second->waited(); };
-      const auto silent = std::ranges::max_element(connections_, {}, waited);
-      if (waited(*silent) < 2) {
-        count(503);
-        report_refusal();
-        return refuse_connection(std::move(socket));
-      }
-      std::shared_ptr(silent->second)->close();
-    }
-    const auto added = std::make_shared<connection>(static_cast<connection_host&>(*this),
-                                                    ++last_number_, std::move(socket));
-    connections_.emplace(last_number_, added);
-    meter_->connections = connections_.size();
-    added->begin_request();
-  }
-
-  void report_refusal() {
+  void on_full() override {
+    const duration now = meter_->system->now();
     ++refused_;
-    meter_->finding_ticks_left = refusal_finding_ticks;
-    if (tick >= logs_refusal_at_) {
-      logs_refusal_at_ = tick + refusal_log_ticks;
+    meter_->finding_ends_at = (now + refusal_finding_span).count();
+    if (now.count() >= logs_refusal_at_) {
+      logs_refusal_at_ = (now + refusal_log_interval).count();
       log_.warning(
           "the gateway is out of connections, and refuses callers; look for slow entities, or "
           "raise connections_max and ulimit -n",
-          {{"port", port_}, {"limit", connections_max_}, {"refused", std::exchange(refused_, 0)}});
+          {{"port", meter_->port},
+           {"limit", connections_max_},
+           {"refused", std::exchange(refused_, 0)}});
     }
   }
 
-  void await_tick() {
-    timer_.expires_after(std::chrono::milliseconds(1000 / ticks_a_second));
-    timer_.async_wait([this](const boost::system::error_code& /*cancelled*/) {
-      await_tick();
-      if (++tick >= stops_at_) {
-        io_.stop();
-      }
-      if (meter_->finding_ticks_left > 0) {
-        --meter_->finding_ticks_left;
-      }
-      if (!is_accepting_ && !is_draining) {
-        accept();
-      }
-      for (auto next = connections_.begin(); next != connections_.end();) {
-        // A caller may only have ended its input, so its reply is given up only for others.
-        const std::shared_ptr<connection> each = (next++)->second;
-        2 * connections_.size() > connections_max_ && each->is_abandoned() ? each->close()
-                                                                           : each->check_time();
-      }
-    });
+ private:
+  // It lasts until both its connection and its ask have ended, because the ask keeps the message.
+  struct caller {
+    explicit caller(observe::http_budget& budget) : message(budget) {}
+
+    admitted_request request = {};
+    observe::http_budget::share message;
+    std::shared_ptr<void> subscription;  // of a stream
+    bool is_asking = false;
+    bool has_left = false;
+  };
+
+  observe::http_result open_stream(caller& reader, const observe::http_responder& responder) {
+    if (streams_ >= connections_max_ / 2) {
+      on_full();
+      return response_of(busy_problem("streams may use only half of connections_max"));
+    }
+    auto opened = requests_.open_stream(reader.request, responder);
+    if (response* const refusal = std::get_if<response>(&opened)) {
+      return std::move(*refusal);
+    }
+    reader.subscription = std::get<std::shared_ptr<void>>(std::move(opened));
+    ++streams_;
+    return observe::streamed_response();
   }
 
   void take_outcomes() {
-    for (const ask_outcome& each : outcomes->take()) {
-      if (const auto found = connections_.find(each.connection); found != connections_.end()) {
-        try {
-          found->second->take(each);
-        } catch (const std::exception& failed) {
-          log_.error("the gateway has lost a reply", {{"reason", failed.what()}});
-          std::shared_ptr(found->second)->close();
-        }
+    for (const ask_outcome& each : outcomes_->take()) {
+      const auto found = callers_.find(each.connection);
+      if (found == callers_.end() || found->second.has_left) {
+        callers_.erase(each.connection);
+        continue;
       }
-    }
-  }
-
-  // Callers whose connections the kernel has accepted already are served, too.
-  void begin_drain() {
-    boost::system::error_code failed;
-    for (failed = acceptor_.non_blocking(true, failed); !failed && !is_draining;) {
-      if (tcp_socket waiting = acceptor_.accept(io_, failed); !failed) {
-        serve(std::move(waiting));
+      found->second.is_asking = false;
+      found->second.message.release();
+      try {
+        listener_.respond(each.connection, requests_.respond(found->second.request, each));
+      } catch (const std::exception& failed) {
+        listener_.close(each.connection);
+        log_.error("the gateway has lost a reply", {{"reason", failed.what()}});
       }
-    }
-    is_draining = true;
-    failed = acceptor_.close(failed);
-    forget(0);
-  }
-
-  void count(unsigned status) override { ++meter_->responses.at(status); }
-
-  void forget(std::uint64_t number) override {
-    connections_.erase(number);
-    meter_->connections = connections_.size();
-    if (is_draining && connections_.empty()) {
-      hold_.release();
-      stops_at_ == INT64_MAX ? void() : io_.stop();
     }
   }
 
   logger log_;
+  dispatcher& requests_;
+  observe::http_server& listener_;
   std::size_t connections_max_;
+  std::shared_ptr<detail::http_outcomes> outcomes_;
   std::shared_ptr<gateway_meter> meter_ = std::make_shared<gateway_meter>();
-  asio::io_context io_{1};
-  asio::basic_socket_acceptor<tcp, asio::io_context::executor_type> acceptor_;
-  std::uint16_t port_;
-  asio::steady_timer timer_{io_};
-  std::map<std::uint64_t, std::shared_ptr<connection>> connections_;
-  std::uint64_t last_number_ = 0;
-  std::uint64_t refused_ = 0;  // connections since the last line in the log
-  std::int64_t logs_refusal_at_ = 0;
-  bool is_accepting_ = false;
-  std::int64_t stops_at_ = INT64_MAX;
-  termination_hold hold_;
-  asio::thread_pool thread_{1};
+  std::map<std::uint64_t, caller> callers_;  // by their connections
+  std::size_t streams_ = 0;
+  std::uint64_t refused_ = 0;  // callers since the last line in the log
+  std::int64_t logs_refusal_at_ = INT64_MIN;
 };
 
-server::server(actor_system& system, dispatcher& requests, const http_options& options) {
+const clock& real_clock_of(actor_system& system) {
   reject_if(detail::services_of(system)->owned_platform == nullptr,
             "a gateway needs a system with threads");
-  try {
-    loop_ = std::make_shared<loop>(system, requests, options);
-  } catch (const boost::system::system_error& failed) {
-    throw error(errc::unavailable, "the gateway cannot listen at port " +
-                                       std::to_string(options.port) + " of " + options.host + ": " +
-                                       failed.code().message());
+  return *detail::services_of(system)->platform.clock;
+}
+
+// A load balancer that polls /ready keeps sending requests until it has noticed the termination.
+// The other half of the time remains for the last of these requests.
+duration linger_allowed(detail::system_services& system) {
+  const auto observer =
+      std::static_pointer_cast<observe::station>(system.measures.observer.get().lock());
+  if (observer == nullptr || !observer->views().conditions().is_probed()) {
+    return duration::seconds(0);
   }
-  try {
-    hook_ = system.before_termination(
-        "http gateway", [held = loop_](termination_hold hold) { held->drain(std::move(hold)); });
-  } catch (...) {
-    loop_->stop();
-    throw;
-  }
+  const duration left = detail::engine_of(system).hooks->deadline() - system.now();
+  return duration::nanoseconds(left.count() / 2);
+}
+
+}  // namespace
+
+server::server(actor_system& system, dispatcher& requests, const http_options& options)
+    : threads_([log = system.log()](const char* reason) {
+        log.error("the gateway has lost a request", {{"reason", reason}});
+      }),
+      listener_(threads_, real_clock_of(system),
+                {.name = "gateway",
+                 .host = requests.address(),
+                 .port = options.port,
+                 .connections_max = connections_allowed(options.connections_max),
+                 .body_bytes_max = std::uint64_t{1} << 20U,
+                 .timeout_seconds = 10,
+                 .content_type = "application/json",
+                 .error_content_type = "application/problem+json"}) {
+  threads_.run_and_wait([] { detail::name_this_thread("casty-http"); });
+  listener_.start(std::make_shared<gateway_service>(system, requests, listener_,
+                                                    connections_allowed(options.connections_max)));
+  const auto drain = [this, services = detail::services_of(system),
+                      poster = listener_.poster()](termination_hold hold) {
+    const duration linger_max = linger_allowed(*services);
+    poster.post([this, linger_max, held = std::make_shared<termination_hold>(std::move(hold))] {
+      listener_.drain(linger_max, held);
+    });
+  };
+  hook_ = system.before_termination("http gateway", drain);
   system.log().info("the gateway serves HTTP", {{"host", options.host}, {"port", port()}});
 }
 
-// NOLINTNEXTLINE(bugprone-exception-escape): the loop must not outlive its server
-server::~server() { loop_->stop(); }
+// NOLINTNEXTLINE(bugprone-exception-escape): the service must not outlive the dispatcher
+server::~server() { listener_.stop(drain_max); }
 
-std::uint16_t server::port() const noexcept { return loop_->port(); }
+std::uint16_t server::port() const noexcept { return listener_.port(); }
 
 }  // namespace http
 

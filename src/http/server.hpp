@@ -1,11 +1,11 @@
 /// @file
-/// The thread of a gateway: it accepts connections, limits them, and ends them in order.
+/// Connects the dispatcher of a gateway to an HTTP server, which has its own thread.
 #pragma once
 
 #include <cstdint>
-#include <memory>
 
 #include "http/dispatcher.hpp"
+#include "observe/http_server.hpp"
 
 namespace casty::http {
 
@@ -21,9 +21,8 @@ class server {
   [[nodiscard]] std::uint16_t port() const noexcept;
 
  private:
-  class loop;
-
-  std::shared_ptr<loop> loop_;
+  observe::io_threads threads_;
+  observe::http_server listener_;
   termination_hook hook_;
 };
 

@@ -119,8 +119,10 @@ std::optional<http_response> access_rules::refusal_of(const http_request& reques
   }
   const std::string scheme = "Bearer ";
   const std::string& header = request.authorization;
-  if (boost::beast::iequals(header.substr(0, scheme.size()), scheme) &&
-      equals_in_constant_time(std::string_view(header).substr(scheme.size()), token_)) {
+  const std::size_t token_at = header.find_first_not_of(' ', scheme.size());
+  if (token_at != std::string::npos &&
+      boost::beast::iequals(header.substr(0, scheme.size()), scheme) &&
+      equals_in_constant_time(std::string_view(header).substr(token_at), token_)) {
     return std::nullopt;
   }
   return http_response{401, "send the header `Authorization: Bearer TOKEN`\n"};

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "observe/http_server.hpp"
+#include "observe/http_message.hpp"
 
 namespace casty::observe {
 

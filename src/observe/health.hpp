@@ -2,6 +2,7 @@
 /// Whether a program is alive, and whether it should get traffic.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -36,6 +37,10 @@ class readiness {
   [[nodiscard]] std::optional<finding> obstacle(const detail::system_services& system,
                                                 const node_report* node) const;
 
+  /// A caller has requested `/ready`, so a load balancer may depend on it.
+  [[nodiscard]] bool is_probed() const noexcept { return is_probed_; }
+  void note_probe() noexcept { is_probed_ = true; }
+
  private:
   struct statements {
     std::optional<bool> is_ready;
@@ -44,6 +49,7 @@ class readiness {
 
   mutable std::shared_mutex mutex_;
   std::map<const void*, statements> by_observer_;
+  std::atomic<bool> is_probed_ = false;
 };
 
 }  // namespace casty::observe

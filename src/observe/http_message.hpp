@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -48,12 +49,13 @@ class http_mailbox;
 ///
 /// @thread  Any. It may outlive its server.
 struct http_responder {
-  /// Call it at most once, unless the request is a stream. A stream that has begun cannot change
-  /// its status, so it ends after its last event instead.
+  /// Call it at most once. A stream has its status already, so it ends after its last event.
   void respond(http_response response) const;
-  /// Only for a stream. The first event begins the response. An event replaces an earlier one that
-  /// still waits to be written.
+  /// Only for a stream. The event replaces an earlier one that still waits to be written.
   void push(stream_event event) const;
+  /// Runs `work` on the server's thread, even if the connection is closed. A stopped server drops
+  /// it.
+  void post(std::function<void()> work) const;
 
   std::shared_ptr<http_mailbox> mailbox;
   std::uint64_t connection = 0;

@@ -1,54 +1,29 @@
 #include "observe/http_server.hpp"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
+#include <functional>
+#include <future>
+#include <map>
+#include <mutex>
 #include <utility>
-#include <vector>
 
 #include <fcntl.h>
 
-#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/asio/thread_pool.hpp>
-#include <boost/asio/write.hpp>
-#include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/http/empty_body.hpp>
-#include <boost/beast/http/parser.hpp>
-#include <boost/beast/http/read.hpp>
-#include <boost/beast/http/status.hpp>
 
 #include "casty/core/error.hpp"
-#include "observe/access.hpp"
+#include "observe/http_connection.hpp"
+#include "observe/http_syntax.hpp"
 
 namespace casty::observe {
 
 namespace {
 
 namespace asio = boost::asio;
-namespace http = boost::beast::http;
 using asio::ip::tcp;
 using boost::system::error_code;
-
-std::string head_of(const http_response& response) {
-  std::string text = "HTTP/1.1 " + std::to_string(response.status) + ' ';
-  text += std::string(http::obsolete_reason(http::int_to_status(response.status)));
-  text += "\r\nContent-Type: ";
-  text += response.content_type.empty() ? "text/plain; charset=utf-8" : response.content_type;
-  text += "\r\nContent-Length: " + std::to_string(response.body.size());
-  text += response.status == 401 ? "\r\nWWW-Authenticate: Bearer" : "";
-  text += response.status == 405 ? "\r\nAllow: GET, HEAD" : "";
-  text +=
-      "\r\nConnection: close\r\nCache-Control: no-store\r\nX-Content-Type-Options: nosniff"
-      "\r\nContent-Security-Policy: default-src 'self'; frame-ancestors 'none'"
-      "\r\nReferrer-Policy: no-referrer\r\n\r\n";
-  return text;
-}
-
-http_request request_of(const http::request_header<>& header) {
-  return with_relative_target({std::string(header.target()), std::string(header[http::field::host]),
-                               std::string(header[http::field::authorization])});
-}
 
 // A child process must not keep the port.
 template <class Socket>
@@ -56,198 +31,305 @@ void close_on_exec(Socket& socket) noexcept {
   ::fcntl(socket.native_handle(), F_SETFD, FD_CLOEXEC);
 }
 
-// Exists until its last callback has run.
-class exchange : public std::enable_shared_from_this<exchange> {
- public:
-  exchange(tcp::socket accepted, io_threads& threads, std::shared_ptr<const http_handler> handler)
-      : socket_(std::move(accepted)),
-        deadline_(socket_.get_executor()),
-        threads_(threads),
-        handler_(std::move(handler)) {}
-
-  void begin() {
-    deadline_.expires_after(std::chrono::seconds(http_server::timeout_seconds));
-    deadline_.async_wait([weak = weak_from_this()](const error_code& cancelled) {
-      if (const auto self = weak.lock(); self != nullptr && !cancelled) {
-        self->close();
-      }
-    });
-    parser_.header_limit(http_server::request_bytes_max);
-    http::async_read_header(
-        socket_, input_, parser_,
-        [self = shared_from_this()](const error_code& failed, std::size_t bytes) {
-          self->take_request(failed, bytes);
-        });
-  }
-  void close() noexcept {
-    error_code ignored;
-    ignored = socket_.close(ignored);
-  }
-  [[nodiscard]] bool waits_for_client() const noexcept { return !is_replying_; }
-
- private:
-  void take_request(const error_code& failed, std::size_t bytes) {
-    is_replying_ = true;
-    if (failed == http::error::header_limit || failed == http::error::buffer_overflow ||
-        bytes > http_server::request_bytes_max) {
-      send({431, "a request may have at most 8 KiB\n"});
-    } else if (failed && failed != http::error::body_limit) {
-      send({400, "the request is not valid HTTP\n"});
-    } else if (parser_.get().method() != http::verb::get && !is_head()) {
-      send({405, "this server only knows GET and HEAD\n"});
-    } else if (!parser_.is_done()) {
-      send({413, "a request cannot have a body\n"});
-    } else {
-      reply_to(request_of(parser_.get()));
-    }
-  }
-
-  [[nodiscard]] bool is_head() const { return parser_.get().method() == http::verb::head; }
-
-  void reply_to(const http_request& request) {
-    const std::optional<lane> chosen = handler_->lane_of(request);
-    if (!chosen) {
-      send(handler_->reply(request));
-      return;
-    }
-    threads_.offload(
-        *chosen,
-        [self = shared_from_this(), request] { self->response_ = self->handler_->reply(request); },
-        [self = shared_from_this()] { self->send(self->response_); });
-  }
-
-  void send(const http_response& response) {
-    output_ = head_of(response) + (is_head() ? "" : response.body);
-    asio::async_write(socket_, asio::buffer(output_),
-                      [self = shared_from_this()](error_code failed, std::size_t /*bytes*/) {
-                        failed = self->socket_.shutdown(tcp::socket::shutdown_send, failed);
-                        self->is_replying_ = false;
-                        self->await_close();
-                      });
-  }
-
-  // Closing with unread input would reset the connection, and the client might lose the reply.
-  void await_close() {
-    socket_.async_read_some(asio::buffer(ignored_input_),
-                            [self = shared_from_this()](const error_code& failed, std::size_t) {
-                              if (!failed) {
-                                self->await_close();
-                              }
-                            });
-  }
-
-  tcp::socket socket_;
-  asio::steady_timer deadline_;
-  io_threads& threads_;
-  std::shared_ptr<const http_handler> handler_;
-  boost::beast::flat_buffer input_{std::size_t{2} * http_server::request_bytes_max};
-  http::request_parser<http::empty_body> parser_;
-  http_response response_;
-  std::string output_;
-  std::array<char, 4096> ignored_input_ = {};
-  bool is_replying_ = false;
-};
-
-// The reply fits into the buffer of a new socket, so this does not wait.
-void refuse_connection(tcp::socket& socket) {
-  error_code ignored;
-  std::array<char, http_server::request_bytes_max> input = {};
-  ignored = socket.non_blocking(true, ignored);
-  const http_response refusal{503, "16 requests are in progress already\n"};
-  socket.write_some(asio::buffer(head_of(refusal) + refusal.body), ignored);
-  ignored = socket.shutdown(tcp::socket::shutdown_send, ignored);
-  socket.read_some(asio::buffer(input), ignored);
-}
+std::int64_t ticks_in(duration span) { return span.count() / (1'000'000'000 / ticks_a_second); }
 
 }  // namespace
 
-class http_server::listener : public std::enable_shared_from_this<listener> {
+/// Takes work from any thread to the thread of a server, until that server stops.
+class http_mailbox : public std::enable_shared_from_this<http_mailbox> {
  public:
-  listener(io_threads& threads, const tcp::endpoint& place, http_handler handler)
-      : threads_(threads),
-        acceptor_(threads.sockets(), place),
-        pause_(threads.sockets()),
-        handler_(std::make_shared<const http_handler>(std::move(handler))) {
-    close_on_exec(acceptor_);
-  }
+  http_mailbox(asio::io_context& io, http_listener& listener) : io_(io), listener_(&listener) {}
 
-  [[nodiscard]] std::uint16_t port() const { return acceptor_.local_endpoint().port(); }
-
-  void accept() {
-    acceptor_.async_accept([self = shared_from_this()](const error_code& failed, tcp::socket made) {
-      if (!self->acceptor_.is_open()) {
-        return;
-      }
-      if (!failed) {
-        self->serve(std::move(made));
-        self->accept();
-        return;
-      }
-      self->pause_.expires_after(std::chrono::milliseconds(100));  // no file descriptor is left
-      self->pause_.async_wait([self](const error_code& /*cancelled*/) { self->accept(); });
-    });
-  }
-
-  void close() noexcept {
-    error_code ignored;
-    ignored = acceptor_.close(ignored);
-    for (const std::weak_ptr<exchange>& each : exchanges_) {
-      if (const auto open = each.lock()) {
-        open->close();
-      }
+  template <class Work>
+  void post(Work work) {
+    const std::lock_guard lock(mutex_);
+    if (listener_ != nullptr) {
+      asio::post(io_, [self = shared_from_this(), work = std::move(work)] {
+        if (self->listener_ != nullptr) {
+          work(*self->listener_);
+        }
+      });
     }
+  }
+
+  /// True if the stream had no waiting event, so that a call of `take_event` must be posted.
+  [[nodiscard]] bool replace_event(std::uint64_t connection, stream_event event) {
+    const std::lock_guard lock(mutex_);
+    return listener_ != nullptr && events_.insert_or_assign(connection, std::move(event)).second;
+  }
+  [[nodiscard]] stream_event take_event(std::uint64_t connection) {
+    const std::lock_guard lock(mutex_);
+    stream_event event = std::move(events_.at(connection));
+    events_.erase(connection);
+    return event;
+  }
+
+  void close() {
+    const std::lock_guard lock(mutex_);
+    listener_ = nullptr;
+    events_.clear();
   }
 
  private:
-  // Silent clients must not keep a health check out, so the oldest one has to go.
-  bool make_room() {
-    const auto silent = std::ranges::find_if(exchanges_, [](const auto& each) {
-      const auto open = each.lock();
-      return open != nullptr && open->waits_for_client();
-    });
-    if (silent == exchanges_.end()) {
+  std::mutex mutex_;
+  asio::io_context& io_;
+  http_listener* listener_;  // only the server's thread writes it, and so reads it without the lock
+  std::map<std::uint64_t, stream_event> events_;
+};
+
+/// Its operations and connections keep it alive.
+class http_listener final : public connection_host,
+                            public std::enable_shared_from_this<http_listener> {
+ public:
+  http_listener(asio::io_context& io, const clock& time, const http_server_options& given)
+      : io_(io),
+        clock_(time),
+        acceptor_(io, tcp::endpoint(asio::ip::make_address(given.host), given.port)),
+        port_(acceptor_.local_endpoint().port()) {
+    options = given;
+    close_on_exec(acceptor_);
+  }
+
+  [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
+  [[nodiscard]] http_responder responder_of(std::uint64_t connection) const {
+    return {mailbox_, connection};
+  }
+
+  void accept() {
+    acceptor_.async_accept(
+        io_, [this, self = shared_from_this()](const error_code& failed, tcp_socket made) {
+          is_accepting_ = false;
+          if (state == stage::stopped) {
+            return;
+          }
+          keep_ticking();
+          if (!failed) {  // otherwise no descriptor may be left, and the next tick tries again
+            accept();
+            serve(std::move(made));
+          }
+        });
+    is_accepting_ = true;
+  }
+
+  template <class Step>
+  void visit(std::uint64_t number, const Step& step) {
+    if (const auto found = connections_.find(number); found != connections_.end()) {
+      const std::shared_ptr<http_connection> held = found->second;
+      held->run([&] { step(*held); });
+    }
+  }
+
+  void drain(duration linger_max, std::shared_ptr<void> hold) {
+    hold_ = std::move(hold);
+    if (state == stage::serving) {
+      state = stage::lingering;
+      drains_at_ = tick + ticks_in(linger_max);
+    }
+    keep_ticking();
+    advance();
+  }
+
+  [[nodiscard]] std::future<void> stop(duration timeout) {
+    state = std::max(state, stage::lingering);
+    drains_at_ = tick;
+    stops_at_ = tick + ticks_in(timeout);
+    keep_ticking();
+    advance();
+    return stopped_.get_future();
+  }
+
+ private:
+  template <class Step>
+  void visit_all(const Step& step) {
+    for (auto next = connections_.begin(); next != connections_.end();) {
+      const std::shared_ptr<http_connection> held = (next++)->second;
+      held->run([&] { step(*held); });
+    }
+  }
+
+  // Silent callers must not keep others out, so the one that has waited longest has to go.
+  [[nodiscard]] bool make_room() {
+    const auto silence = [](const auto& each) { return each.second->silent_ticks(); };
+    const auto longest = std::ranges::max_element(connections_, {}, silence);
+    if (longest == connections_.end() ||
+        silence(*longest) < (options.serves_probes ? 0 : ticks_a_second / 2)) {
       return false;
     }
-    silent->lock()->close();
-    exchanges_.erase(silent);
+    std::shared_ptr(longest->second)->close();
     return true;
   }
 
-  void serve(tcp::socket socket) {
+  void serve(tcp_socket socket) {
+    error_code ignored;
     close_on_exec(socket);
-    std::erase_if(exchanges_, [](const auto& each) { return each.expired(); });
-    if (exchanges_.size() >= connections_max && !make_room()) {
-      refuse_connection(socket);
+    ignored = socket.non_blocking(true, ignored);
+    ignored = socket.set_option(tcp::no_delay(true), ignored);
+    if (connections_.size() >= options.connections_max && !make_room()) {
+      service->on_full();
+      return refuse_connection(*this, std::move(socket));
+    }
+    const std::uint64_t number = ++last_number_;
+    connections_.emplace(number, std::make_shared<http_connection>(
+                                     shared_from_this(), responder_of(number), std::move(socket)));
+    visit(number, [&](http_connection& added) {
+      service->on_open(number);
+      added.begin_request();
+    });
+  }
+
+  void forget(std::uint64_t number) override {
+    connections_.erase(number);
+    service->on_close(number);
+    if (state == stage::draining && connections_.empty()) {
+      asio::post(io_, [self = shared_from_this()] { self->advance(); });
+    }
+  }
+
+  void keep_ticking() {
+    if (is_ticking_) {
       return;
     }
-    const auto begun = std::make_shared<exchange>(std::move(socket), threads_, handler_);
-    exchanges_.push_back(begun);
-    begun->begin();
+    timer_.expires_after(std::chrono::milliseconds(1000 / ticks_a_second));
+    timer_.async_wait([self = shared_from_this()](const error_code&) { self->on_tick(); });
+    is_ticking_ = true;
+    date = http_date(clock_.wall_time());
   }
 
-  io_threads& threads_;
-  tcp::acceptor acceptor_;
-  asio::steady_timer pause_;
-  std::shared_ptr<const http_handler> handler_;
-  std::vector<std::weak_ptr<exchange>> exchanges_;
+  // An idle server lets its thread sleep.
+  void on_tick() {
+    is_ticking_ = false;
+    ++tick;
+    const bool is_idle =
+        state == stage::serving && is_accepting_ && connections_.empty() && tick >= quiet_at;
+    if (is_idle || state == stage::stopped) {
+      return;
+    }
+    keep_ticking();
+    advance();
+    if (!is_accepting_ && acceptor_.is_open()) {
+      accept();
+    }
+    visit_all([this](http_connection& each) {
+      // A caller may only have ended its input, so its reply is given up only for others.
+      const bool is_crowded =
+          !options.serves_probes && 2 * connections_.size() > options.connections_max;
+      is_crowded&& each.is_abandoned() ? each.close() : each.check_time();
+    });
+  }
+
+  // Enters the stages that are due.
+  void advance() {
+    if (state == stage::lingering && tick >= std::min(drains_at_, quiet_at)) {
+      close_port();
+      state = stage::draining;
+      visit_all([](http_connection& each) { each.end_stream(); });
+    }
+    if (state != stage::draining || (!connections_.empty() && tick < stops_at_)) {
+      return;
+    }
+    hold_ = nullptr;
+    if (stops_at_ != INT64_MAX) {
+      state = stage::stopped;
+      visit_all([](http_connection& each) { each.close(); });
+      mailbox_->close();
+      service = nullptr;
+      timer_.cancel();
+      stopped_.set_value();
+    }
+  }
+
+  // Callers whose connections the kernel has accepted already are served, too.
+  void close_port() {
+    error_code failed;
+    failed = acceptor_.non_blocking(true, failed);
+    for (int left = tcp::socket::max_listen_connections; !failed && service && left > 0; --left) {
+      if (tcp_socket waiting = acceptor_.accept(io_, failed); !failed) {
+        serve(std::move(waiting));
+      }
+    }
+    failed = acceptor_.close(failed);
+  }
+
+  asio::io_context& io_;
+  const clock& clock_;
+  asio::basic_socket_acceptor<tcp, asio::io_context::executor_type> acceptor_;
+  std::uint16_t port_;
+  asio::steady_timer timer_{io_};
+  std::shared_ptr<http_mailbox> mailbox_ = std::make_shared<http_mailbox>(io_, *this);
+  std::map<std::uint64_t, std::shared_ptr<http_connection>> connections_;
+  std::uint64_t last_number_ = 0;
+  bool is_accepting_ = false;
+  bool is_ticking_ = false;
+  std::int64_t drains_at_ = INT64_MAX;
+  std::int64_t stops_at_ = INT64_MAX;
+  std::shared_ptr<void> hold_;
+  std::promise<void> stopped_;
 };
 
-http_server::http_server(io_threads& threads, const std::string& host, std::uint16_t port,
-                         http_handler handler)
-    : threads_(threads) {
-  try {
-    listener_ = std::make_shared<listener>(
-        threads, tcp::endpoint(asio::ip::make_address(host), port), std::move(handler));
-    port_ = listener_->port();
-  } catch (const boost::system::system_error& failed) {
-    throw error(errc::unavailable, "the observer cannot listen at port " + std::to_string(port) +
-                                       " of " + host + ": " + failed.code().message());
-  }
-  threads_.run_and_wait([this] { listener_->accept(); });
+void http_responder::respond(http_response response) const {
+  mailbox->post([number = connection, response = std::move(response)](http_listener& listener) {
+    listener.visit(number, [&response](http_connection& found) { found.take(response); });
+  });
 }
 
-http_server::~http_server() {
-  threads_.run_and_wait([this] { listener_->close(); });
+void http_responder::push(stream_event event) const {
+  if (mailbox->replace_event(connection, std::move(event))) {
+    mailbox->post([self = *this](http_listener& listener) {
+      const stream_event newest = self.mailbox->take_event(self.connection);
+      listener.visit(self.connection, [&newest](http_connection& found) { found.push(newest); });
+    });
+  }
+}
+
+void http_responder::post(std::function<void()> work) const {
+  mailbox->post([work = std::move(work)](http_listener& /*listener*/) { work(); });
+}
+
+http_server::http_server(io_threads& threads, const clock& time, const http_server_options& options)
+    : threads_(threads) {
+  try {
+    listener_ = std::make_shared<http_listener>(threads.sockets(), time, options);
+  } catch (const boost::system::system_error& failed) {
+    throw error(errc::unavailable, "the " + options.name + " cannot listen at port " +
+                                       std::to_string(options.port) + " of " + options.host + ": " +
+                                       failed.code().message());
+  }
+}
+
+// NOLINTNEXTLINE(bugprone-exception-escape): the service must not be called any more
+http_server::~http_server() { stop(duration::seconds(0)); }
+
+void http_server::start(std::shared_ptr<http_service> service) {
+  threads_.run_and_wait([&] {
+    listener_->service = std::move(service);
+    listener_->accept();
+  });
+}
+
+void http_server::stop(duration timeout) {
+  if (!std::exchange(is_stopped_, true)) {
+    std::future<void> stopped;
+    threads_.run_and_wait([&] { stopped = listener_->stop(timeout); });
+    stopped.get();
+  }
+}
+
+std::uint16_t http_server::port() const noexcept { return listener_->port(); }
+
+http_responder http_server::poster() const { return listener_->responder_of(0); }
+
+http_budget& http_server::budget() noexcept { return listener_->budget; }
+
+void http_server::respond(std::uint64_t connection, const http_response& response) {
+  listener_->visit(connection, [&response](http_connection& found) { found.take(response); });
+}
+
+void http_server::close(std::uint64_t connection) {
+  listener_->visit(connection, [](http_connection& found) { found.close(); });
+}
+
+void http_server::drain(duration linger_max, std::shared_ptr<void> hold) {
+  listener_->drain(linger_max, std::move(hold));
 }
 
 }  // namespace casty::observe

@@ -6,6 +6,8 @@
 #include <optional>
 #include <utility>
 
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/thread_pool.hpp>
 
@@ -17,21 +19,36 @@ namespace asio = boost::asio;
 
 // Waiting work owns sockets, so the lanes are destroyed first.
 struct io_threads::pools {
-  asio::thread_pool sockets{1};
+  asio::io_context sockets{1};
+  asio::thread_pool socket_thread{1};
   std::array<std::optional<asio::thread_pool>, 2> lanes;
 };
 
 // The thread of the sockets starts the threads of the lanes, which inherit its name.
-io_threads::io_threads() : pools_(std::make_unique<pools>()) {
-  asio::post(pools_->sockets, [] { detail::name_this_thread("casty-observe"); });
+io_threads::io_threads(std::function<void(const char*)> report)
+    : pools_(std::make_unique<pools>()) {
+  asio::post(pools_->socket_thread, [&sockets = pools_->sockets, report = std::move(report)] {
+    detail::name_this_thread("casty-observe");
+    const auto work = asio::make_work_guard(sockets);
+    while (!sockets.stopped()) {
+      try {
+        sockets.run();
+      } catch (const std::exception& failed) {
+        if (report == nullptr) {
+          throw;
+        }
+        report(failed.what());
+      }
+    }
+  });
 }
 
 io_threads::~io_threads() {
   pools_->sockets.stop();
-  pools_->sockets.join();
+  pools_->socket_thread.join();
 }
 
-asio::thread_pool& io_threads::sockets() noexcept { return pools_->sockets; }
+asio::io_context& io_threads::sockets() noexcept { return pools_->sockets; }
 
 void io_threads::run_and_wait(const std::function<void()>& work) {
   const auto task = std::make_shared<std::packaged_task<void()>>(work);

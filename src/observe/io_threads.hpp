@@ -1,5 +1,6 @@
 /// @file
-/// The threads of an observer: one for its sockets, and others for replies that take a while.
+/// The threads of an observer or a gateway: one for its sockets, and others for replies that take a
+/// while.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +8,7 @@
 #include <memory>
 
 namespace boost::asio {
-class thread_pool;
+class io_context;
 }  // namespace boost::asio
 
 namespace casty::observe {
@@ -17,11 +18,13 @@ enum class lane : std::uint8_t { checks, inspections };
 
 class io_threads {
  public:
-  io_threads();
+  /// @param report  Gets the text of an exception on the thread of the sockets, as for a lack of
+  ///                memory. The thread then continues.
+  explicit io_threads(std::function<void(const char*)> report = nullptr);
   /// Waits for work that has begun, and drops all other work.
   ~io_threads();
 
-  [[nodiscard]] boost::asio::thread_pool& sockets() noexcept;
+  [[nodiscard]] boost::asio::io_context& sockets() noexcept;
   /// Runs `work` on the thread of the sockets, and waits for it. From any other thread.
   void run_and_wait(const std::function<void()>& work);
   /// Runs `work` on a thread of the lane, and then `done` on the thread of the sockets, which also

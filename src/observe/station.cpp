@@ -67,7 +67,10 @@ std::shared_ptr<station> station::of_system(actor_system& system, const std::str
   });
 }
 
-station::station(actor_system& system, const std::string& name) : views_(system, name) {
+station::station(actor_system& system, const std::string& name)
+    : views_(system, name), threads_([log = system.log()](const char* reason) {
+        log.error("the observer has lost a request", {{"reason", reason}});
+      }) {
   detail::services_of(system)->measures.is_observed = true;
   try {
     socket_.emplace(
@@ -94,8 +97,7 @@ std::shared_ptr<http_server> station::serve_http(const observer_options& options
   const access_rules rules(
       options.host.empty() ? section.host : options.host,
       options.token_file.empty() ? section.token_file.value_or("") : options.token_file);
-  auto server = std::make_shared<http_server>(
-      threads_, rules.address(), static_cast<std::uint16_t>(*port), routes_to(views_, rules));
+  auto server = serve_routes(threads_, views_, rules, static_cast<std::uint16_t>(*port));
   if (is_configured) {
     configured_http_ = server;
   }

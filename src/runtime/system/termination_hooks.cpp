@@ -89,6 +89,7 @@ void termination_hooks::run(system_services& system, duration timeout) {
     waiting_in_ = system.platform.scheduler;
   }
   const duration until = system.now() + timeout;
+  deadline_ = until;
   const auto log_late = [&](const entry& hook) {
     logger(&system).warning("a termination hook has not ended within the drain timeout",
                             {{"hook", hook.name}, {"timeout_ms", timeout.count() / 1'000'000}});

@@ -29,6 +29,8 @@ class termination_hooks : public std::enable_shared_from_this<termination_hooks>
   void run(system_services& system, duration timeout);
   /// True if this thread is within a hook.
   [[nodiscard]] bool is_calling() const noexcept;
+  /// The time until which `run` waits for the holds. Only for a hook.
+  [[nodiscard]] duration deadline() const noexcept { return deadline_; }
 
  private:
   struct entry;
@@ -39,6 +41,7 @@ class termination_hooks : public std::enable_shared_from_this<termination_hooks>
 
   std::mutex mutex_;
   std::vector<std::shared_ptr<entry>> hooks_;
+  duration deadline_ = duration::seconds(0);
   bool has_begun_ = false;
   scheduler* waiting_in_ = nullptr;  // null unless `run` waits for holds
   std::atomic<std::uint32_t> holds_ = 0;
