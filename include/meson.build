@@ -42,6 +42,7 @@ public_headers = [
   'casty/core/mailbox.hpp',
   'casty/core/outcome.hpp',
   'casty/core/protocol.hpp',
+  'casty/core/read_only.hpp',
   'casty/core/ref.hpp',
   'casty/core/reply_to.hpp',
   'casty/core/request.hpp',

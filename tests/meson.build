@@ -929,6 +929,7 @@ foreach part, suite : {
     timeout: 600,
   )
 endforeach
+test('gateway routes', python, args: [files('http/routes_cli.py'), gateway_node], suite: 'http', timeout: 600)
 test('typed_client', python, args: [files('http/typed_client.py'), gateway_node], suite: 'openapi', timeout: 600)
 if not sanitized
   test('alerts', python, args: files('observe/alerts.py'), suite: 'monitoring', timeout: 300)

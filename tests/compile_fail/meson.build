@@ -206,6 +206,7 @@ compile_fail_programs = [
   'persistence/entity_otherwise_takes_event.cpp',
   'persistence/event_sourcing_events_or_reply.cpp',
   'persistence/event_sourcing_forgotten_reply.cpp',
+  'persistence/entity_read_only_command.cpp',
   'persistence/entity_watched_command.cpp',
   'persistence/entity_watched_foreign.cpp',
   'persistence/event_sourcing_auto_context.cpp',
