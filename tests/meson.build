@@ -553,6 +553,7 @@ unit_tests = {
     'wire/detail/special_values.cpp',
     'wire/probing.cpp',
     'wire/json.cpp',
+    'wire/json_reader.cpp',
     'wire/lock_json.cpp',
     'wire/lock_names.cpp',
     'wire/detail/enum_functions.cpp',
@@ -930,6 +931,24 @@ foreach part, suite : {
   )
 endforeach
 test('gateway routes', python, args: [files('http/routes_cli.py'), gateway_node], suite: 'http', timeout: 600)
+json_node = executable(
+  'json_node',
+  'http/json_node.cpp',
+  cpp_args: casty_warnings,
+  include_directories: include_directories('.'),
+  dependencies: [casty_http_dep, precompiled['unoptimized']],
+  override_options: unoptimized,
+)
+foreach part, setup : {'Usual': [gateway_node, 'http'], 'Unusual': [json_node, 'processes']}
+  test(
+    'json_agreement ' + part,
+    find_program('/usr/bin/python3', 'python3'),  # Debian installs jsonschema for its own Python
+    args: [files('http/json_agreement.py'), setup[0], part],
+    env: sanitized ? {'CASTY_SANITIZED': 'yes'} : {},
+    suite: setup[1],
+    timeout: 300,
+  )
+endforeach
 test('typed_client', python, args: [files('http/typed_client.py'), gateway_node], suite: 'openapi', timeout: 600)
 if not sanitized
   test('alerts', python, args: files('observe/alerts.py'), suite: 'monitoring', timeout: 300)

@@ -37,7 +37,7 @@ demo_packages=("${library_packages[@]}" libpq-dev libutf8proc-dev)
 # Meson needs cmake to find doctest and rapidcheck, which have no pkg-config files.
 unit_test_packages=("${demo_packages[@]}" cmake doctest-dev librapidcheck-dev openssl)
 test_packages=("${unit_test_packages[@]}" curl etcd-server iproute2 libbenchmark-dev nftables
-  pgbouncer postgresql python3-yaml)
+  pgbouncer postgresql python3-jsonschema python3-yaml)
 lint_packages=(clang-19 clang-22 clang-format-19 clang-tidy-22 flake8 git mypy shellcheck)
 
 meson=meson
