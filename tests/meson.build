@@ -157,9 +157,12 @@ unit_tests = {
     'examples/on_test_system.cpp',
   ],
   'observe': [
+    'observe/access.cpp',
     'observe/actor_survey.cpp',
     'observe/event_text.cpp',
     'observe/findings.cpp',
+    'observe/http_budget.cpp',
+    'observe/http_server.cpp',
     'observe/local_server.cpp',
     'observe/observer.cpp',
     'runtime/actor/journal_times.cpp',
@@ -949,6 +952,14 @@ foreach part, setup : {'Usual': [gateway_node, 'http'], 'Unusual': [json_node, '
     timeout: 300,
   )
 endforeach
+test(
+  'http_server',
+  python,
+  args: [files('http/server_cli.py'), gateway_node],
+  env: sanitized ? {'CASTY_SANITIZED': 'yes'} : {},
+  suite: 'processes',
+  timeout: 600,
+)
 test('typed_client', python, args: [files('http/typed_client.py'), gateway_node], suite: 'openapi', timeout: 600)
 if not sanitized
   test('alerts', python, args: files('observe/alerts.py'), suite: 'monitoring', timeout: 300)
