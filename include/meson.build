@@ -211,6 +211,7 @@ if libcrypto.found() and libssl.found()
   'casty/http.hpp',
   'casty/http/gateway.hpp',
   'casty/http/detail/typed_route.hpp',
+  'casty/http/detail/typed_watch.hpp',
     'casty/ddata/barrier.hpp',
     'casty/ddata/counter.hpp',
     'casty/ddata/detail/data_handle.hpp',

@@ -960,6 +960,15 @@ test(
   suite: 'processes',
   timeout: 600,
 )
+foreach part : ['OneNode', 'Failures']
+  test(
+    'event_streams ' + part,
+    python,
+    args: [files('http/event_streams_cli.py'), casty_tool, gateway_node, part],
+    suite: 'processes',
+    timeout: 600,
+  )
+endforeach
 test('typed_client', python, args: [files('http/typed_client.py'), gateway_node], suite: 'openapi', timeout: 600)
 if not sanitized
   test('alerts', python, args: files('observe/alerts.py'), suite: 'monitoring', timeout: 300)
