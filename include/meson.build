@@ -228,6 +228,7 @@ if libcrypto.found() and libssl.found()
     'casty/ddata/subscription.hpp',
     'casty/ddata/topic.hpp',
     'casty/replication/options.hpp',
+    'casty/sharding/detail/compared_fields.hpp',
     'casty/sharding/detail/entity_ask.hpp',
     'casty/sharding/detail/heap_bytes.hpp',
     'casty/sharding/detail/hosted_ask.hpp',

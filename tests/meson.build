@@ -357,6 +357,9 @@ unit_tests = {
     'simulation/backlogs.cpp',
   ],
   'entities': [
+    'http/idempotency_key.cpp',
+    'http/problems.cpp',
+    'sharding/detail/compared_fields.cpp',
     'persistence/calls.cpp',
     'persistence/detail/entity_state.cpp',
     'persistence/detail/key_records.cpp',
@@ -793,6 +796,7 @@ foreach name, listed : unit_tests
       doctest,
       rapidcheck,
       precompiled[is_simulation ? 'cluster' : 'unoptimized'],
+      suite == 'entities' ? casty_http_dep : [],
       suite == 'journal' ? sqlite : [],
       suite == 'net' ? [libcrypto, libssl] : [],
     ],
@@ -969,6 +973,7 @@ foreach part : ['OneNode', 'Failures']
     timeout: 600,
   )
 endforeach
+test('gateway keys', python, args: [files('http/idempotency_key_cli.py'), gateway_node], suite: 'processes', timeout: 600)
 test('typed_client', python, args: [files('http/typed_client.py'), gateway_node], suite: 'openapi', timeout: 600)
 if not sanitized
   test('alerts', python, args: files('observe/alerts.py'), suite: 'monitoring', timeout: 300)
