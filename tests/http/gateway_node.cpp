@@ -22,8 +22,8 @@
 #include "casty/cluster.hpp"
 #include "casty/config/load.hpp"
 #include "casty/persistence.hpp"
-#include "http/boards.hpp"
 #include "support/adapted_types.hpp"
+#include "support/boards.hpp"
 #include "support/json_types.hpp"
 #include "support/shelves.hpp"
 
