@@ -22,6 +22,7 @@ FAULTS = {
     "MailboxesGrow": ("warning", "messages_waiting{}", 0, 5000),
     "ActorsFail": ("warning", 'actor_failures_total{message="Deposit"}', 1, 12),
     "AsksFail": ("warning", 'ask_failures_total{code="timeout"}', 5, 20),
+    "GatewayFails": ("warning", 'http_responses_total{status="503"}', 5, 20),
     "JournalSlow": ("warning", f'journal_seconds_bucket{{{PERSIST},le="0.26"}}', 1000, 970),
     "JournalDown": ("critical", 'journal_failing{journal="main"}', 0, 1),
     "JournalFails": ("critical", f"journal_failures_total{{{PERSIST}}}", 0, 1),
@@ -59,6 +60,7 @@ MEMBER = {
     **{series: healthy for _, series, healthy, _ in FAULTS.values()},
     f'journal_seconds_bucket{{{PERSIST},le="4.2"}}': 1000,
     f'journal_seconds_bucket{{{PERSIST},le="+Inf"}}': 1000,
+    'http_responses_total{status="200"}': 1000,
     "replication_copies_wanted" + TYPE: 3,
     'idempotency_key_bytes{entity_type="orders"}': 100,
     "memory_limit_bytes{}": 1000,
@@ -134,6 +136,13 @@ class Alerts(unittest.TestCase):
     def test_a_journal_that_stores_events_is_not_down(self):
         busy = {**MEMBER, 'journal_events_total{journal="main"}': 1000}
         self.check(target("a", busy, faulty={FAULTS["JournalDown"][1]: 1}), {})
+
+    def test_only_failures_of_the_service_count_against_a_gateway(self):
+        for status in (400, 404, 409, 500, 501, 504):
+            series = f'http_responses_total{{status="{status}"}}'
+            alerts = {"GatewayFails": "warning"} if status in (500, 504) else {}
+            with self.subTest(status):
+                self.check(target("a", {**PROGRAM, series: 0}, faulty={series: 100}), alerts)
 
     def test_one_dead_node_is_a_warning(self):
         self.check(target("a") + target("b", up=0), NODE_DOWN)

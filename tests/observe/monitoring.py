@@ -236,7 +236,8 @@ class Prometheus(ObserverTest):
             self.assertIn(f"`{name}`", manual)
         # Only a node with performers has metrics of calls, so call_runner_processes.py checks them.
         # Those of certificates need TLS: see client_credentials.cpp.
-        used = re.findall(r"casty_(?!call|certificate)\w+", RULES.read_text())
+        # Those of a gateway are checked in http/behind_nginx.py.
+        used = re.findall(r"casty_(?!call|certificate|http)\w+", RULES.read_text())
         self.assertLessEqual(set(used), known)
 
         port = self.start_prometheus(node)

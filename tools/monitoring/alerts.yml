@@ -57,6 +57,16 @@ groups:
         annotations:
           summary: "More than 1 % of the asks fail."
 
+      # All other error statuses are mistakes of callers, or rejections by entities.
+      - alert: CastyGatewayFails
+        expr: >-
+          sum without (status) (rate(casty_http_responses_total{status=~"50[034]"}[5m]))
+          > 0.01 * sum without (status) (rate(casty_http_responses_total[5m]))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The HTTP gateway of {{ $labels.instance }} fails more than 1 % of its requests. See its log, and casty top."
+
       - alert: CastyJournalSlow
         expr: >-
           histogram_quantile(0.99, sum without (operation) (rate(casty_journal_seconds_bucket[5m]))) > 1
