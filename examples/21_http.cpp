@@ -1,5 +1,8 @@
 // An HTTP server with actors and Boost.Beast, for 400 clients at once without a blocked thread.
 // Its system terminates while their last requests are open, and all are answered.
+//
+// Write such a server for plain actors, or for routes of your own design. For entities,
+// casty::http_gateway already serves JSON, GET and server-sent events: see shop/main.cpp.
 #include <cstdio>
 #include <future>
 #include <latch>

@@ -27,7 +27,7 @@ std::uint32_t number_in(const std::string& text) {
 }
 
 void check(const std::string& id, const Verdict& verdict) {
-  constexpr std::array reasons{"exists already", "is not open", "needs a price"};
+  constexpr std::array reasons{"exists already", "is not open", "needs a price", "does not exist"};
   if (verdict.is_rejected()) {
     throw std::runtime_error("the order '" + id + "' " +
                              reasons.at(static_cast<std::size_t>(verdict.reason())));

@@ -16,6 +16,8 @@ using namespace shop;
 constexpr const char* usage = R"(usage: shop                          a demonstration
        shop HOST PORT [HTTP_PORT]    one node in memory, with its own bank
        shop --config FILE BANK_PORT  a node of a cluster
+       shop --config FILE BANK_PORT HTTP_PORT TOKEN_FILE
+                                     such a node, whose gateway listens on the node's host
        shop --bank PORT              the bank for such nodes on this machine)";
 
 // A list follows its orders after a moment. Waits until it has so many, and prints them.
@@ -70,14 +72,15 @@ void demonstrate(casty::clustered_actor_system& node, pid_t other_process) {
 }
 
 // part: a service
-int serve(const casty::cluster_options& options, const Bank& bank, std::uint16_t http_port = 0) {
+int serve(const casty::cluster_options& options, const Bank& bank, const casty::http_options& web) {
   casty::clustered_actor_system node(options);
   open_shop(node, bank);
-  casty::http_gateway api(node, {.port = http_port});
-  api.expose<Place, Pay, GetStatus>(orders, {.applies_defaults = true});  // but not Settle
+  casty::http_gateway api(node, web);
+  api.expose<Place, Pay, GetStatus, GetDetails>(  // but not Settle
+      orders, {.applies_defaults = true, .statuses = {{"not_found", 404}, {"bad_price", 422}}});
   api.expose<TopUp>(wallets, {.requires_key = true, .applies_defaults = true});
   api.expose<GetBalance>(wallets, {.applies_defaults = true});
-  std::cout << node.address() << "\nhttp://127.0.0.1:" << api.port() << '\n' << std::flush;
+  std::cout << node.address() << "\nhttp://" << web.host << ':' << api.port() << '\n' << std::flush;
   return node.run_until_signal() ? 0 : 1;
 }
 // end of part
@@ -95,9 +98,13 @@ int run(const std::vector<std::string>& words) {
     const auto helper = [](auto& node) { open_shop(node, bank_near(node)); };
     return run_three_processes(demonstrate, helper, helper);
   }
-  if (words.size() == 3 && words[0] == "--config") {
-    return serve(casty::cluster_options_of(casty::load_config(words[1])),
-                 {"127.0.0.1", port_in(words[2])});
+  if ((words.size() == 3 || words.size() == 5) && words[0] == "--config") {
+    const auto options = casty::cluster_options_of(casty::load_config(words[1]));
+    casty::http_options web;
+    if (words.size() == 5) {
+      web = {.port = port_in(words[3]), .host = options.host, .token_file = words[4]};
+    }
+    return serve(options, {"127.0.0.1", port_in(words[2])}, web);
   }
   if (words.size() != 2 && words.size() != 3) {
     throw std::runtime_error(usage);
@@ -110,7 +117,7 @@ int run(const std::vector<std::string>& words) {
   }
   const BankService bank({"127.0.0.1", 0});
   return serve({.host = words[0], .port = port, .storage = "memory"}, bank.client,
-               words.size() == 3 ? port_in(words[2]) : 0);
+               {.port = port_in(words.size() == 3 ? words[2] : "0")});
 }
 
 }  // namespace

@@ -30,27 +30,36 @@ struct CancelCharge { std::string key; using reply = casty::done; };
 // end of part
 
 // part: the protocol of an order
-enum class Refusal : std::uint8_t { exists, not_open, bad_price };
+enum class Refusal : std::uint8_t { exists, not_open, bad_price, not_found };
 using Verdict = casty::verdict<casty::done, Refusal>;
 
-struct Place { Cents price; std::chrono::seconds valid_for; casty::reply_to<Verdict> reply_to; };
+struct Place { Cents price; std::chrono::seconds valid_for; casty::reply_to<Verdict> reply_to;
+               std::string note = {}; };
 struct Pay { Means means; std::string number; casty::reply_to<Verdict> reply_to; };
 struct Settle { bool is_paid; };
 struct Expire {};
-struct GetStatus { casty::reply_to<Status> reply_to; };
+
+struct Details { Status status; Cents price; std::string note; };
+using Lookup = casty::verdict<Details, Refusal>;
+struct GetDetails { casty::reply_to<Lookup> reply_to; using access = casty::read_only; };
+struct GetStatus { casty::reply_to<Status> reply_to; using access = casty::read_only; };
+
 struct Order : casty::protocol<Place, Pay, Settle, Expire, GetStatus, casty::watched<GetStatus>,
+                               GetDetails, casty::watched<GetDetails>,
                                answered<ChargeCard>, unanswered<ChargeCard>,
                                answered<CancelCharge>> {};
 // end of part
 
 struct TopUp { std::uint32_t cents; casty::reply_to<Cents> reply_to; };
 struct Charge { std::string order; Cents cents; };
-struct GetBalance { casty::reply_to<Cents> reply_to; };
+// part: a read
+struct GetBalance { casty::reply_to<Cents> reply_to; using access = casty::read_only; };
+// end of part
 struct Wallet : casty::protocol<TopUp, Charge, GetBalance> {};
 
 struct Add { std::string order; };
 struct Remove { std::string order; };
-struct GetOrders { casty::reply_to<Ids> reply_to; };
+struct GetOrders { casty::reply_to<Ids> reply_to; using access = casty::read_only; };
 struct List : casty::protocol<Add, Remove, GetOrders, casty::watched<GetOrders>> {};
 // clang-format on
 
@@ -61,3 +70,10 @@ inline constexpr casty::entity_type<List> lists("lists");
 // end of part
 
 }  // namespace shop
+
+// part: an enum without numbers
+template <>
+struct casty::schema<shop::Means> {
+  static constexpr bool names_only = true;
+};
+// end of part

@@ -6,8 +6,8 @@
 namespace shop {
 
 // clang-format off
-struct OrderState { Status status = Status::none; Cents price = 0; };
-struct Placed { Cents price; };
+struct OrderState { Status status = Status::none; Cents price = 0; std::string note = {}; };
+struct Placed { Cents price; std::string note = {}; };
 struct Became { Status status; };
 struct Booked { Cents cents; };
 // part: an order
@@ -20,8 +20,15 @@ inline Verdict place(context& ctx, const OrderState& s, const Place& m) {
   }
   ctx.reminders().once("expiry", Expire{}, m.valid_for);
   ctx.outbox().tell<Add>(lists["open"], ctx.id());
-  ctx.persist(Placed{m.price});
+  ctx.persist(Placed{m.price, m.note});
   return {};
+}
+
+inline Lookup details(const OrderState& s, const GetDetails& /*m*/) {
+  if (s.status == Status::none) {
+    return casty::rejected(Refusal::not_found);
+  }
+  return Details{s.status, s.price, s.note};
 }
 // end of part
 
@@ -50,9 +57,10 @@ inline void settle(context& ctx, Settle m) {
 
 inline casty::entity_behavior<Order> order(const Bank& bank) {
   return behaviors::entity(OrderState{},
-      casty::on_event<OrderEvent>([](OrderState& s, Placed e) { s = {Status::open, e.price}; },
-                                  [](OrderState& s, Became e) { s.status = e.status; }),
-      casty::on_command<Order>(place, pay, settle,
+      casty::on_event<OrderEvent>(
+          [](OrderState& s, const Placed& e) { s = {Status::open, e.price, e.note}; },
+          [](OrderState& s, Became e) { s.status = e.status; }),
+      casty::on_command<Order>(place, pay, settle, details,
           [](context& ctx, Expire) { finish(ctx, Status::expired); },
           [](context& ctx, const answered<ChargeCard>& m) { settle(ctx, {m.reply}); },
           // Nobody knows whether the card was charged.

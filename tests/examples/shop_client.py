@@ -52,6 +52,7 @@ class ShopClient(unittest.TestCase):
         self.assertIn('"reason":"exists"', post("Place", '{"price": 900, "valid_for": 60}')[1])
         self.assertEqual(post("Settle", '{"is_paid": true}')[0], 404)
         self.assertEqual(post("GetStatus", ""), (200, '"open"'))
+        self.assertEqual(post("Place", '{"price": 0, "valid_for": 60}')[0], 422)
 
     def test_a_receipt_counts_once(self):
         for receipt, balance in [("a", 10), ("a", 10), ("b", 20)]:
