@@ -9,7 +9,7 @@ A block `cpp` writes a file, a block `diff` changes one, and each <URL> is fetch
 
   $ COMMAND     runs to its end. Its comment may be `# fails` or `# repeat until you see`.
   [N]$ COMMAND  starts a program in terminal N.
-  [N]> TEXT     is a line of input for that program, or Ctrl-D.
+  [N]> TEXT     is a line of input for that program, Ctrl-C or Ctrl-D.
 """
 
 import os
@@ -17,6 +17,7 @@ import pathlib
 import re
 import select
 import shlex
+import signal
 import subprocess
 import tempfile
 import time
@@ -101,12 +102,14 @@ class Reader:
     def enter(self, terminal, prompt, text):
         program = self.terminals.get(terminal)
         if prompt == "$":
-            has_stopped = not program or program.stdin.closed  # by Ctrl-D
+            has_stopped = not program or program.stdin.closed  # by Ctrl-C or Ctrl-D
             assert has_stopped or program.wait(TIMEOUT_SECONDS) == -9, "the node was not killed"
             self.terminals[terminal] = subprocess.Popen(
                 shlex.split(text), stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0
             )
-        elif text == "Ctrl-D":
+        elif text in ("Ctrl-C", "Ctrl-D"):
+            if text == "Ctrl-C":
+                program.send_signal(signal.SIGINT)
             rest, _ = program.communicate(timeout=TIMEOUT_SECONDS)
             assert program.returncode == 0 and not rest, f"status {program.returncode}: {rest}"
         else:

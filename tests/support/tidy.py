@@ -451,7 +451,7 @@ def stale_readme(tree):
 
 
 QUOTE = re.compile(
-    r"^```(?:cpp|meson)\n(?://|#) ((?:examples|include|src|tests)/[\w./-]+)(?:: ([^\n]+))?\n"
+    r"^```(?:cpp|js|meson)\n(?://|#) ((?:examples|include|src|tests)/[\w./-]+)(?:: ([^\n]+))?\n"
     r"(.*?)^```",
     re.MULTILINE | re.DOTALL,
 )
