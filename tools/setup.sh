@@ -38,6 +38,8 @@ demo_packages=("${library_packages[@]}" libpq-dev libutf8proc-dev)
 unit_test_packages=("${demo_packages[@]}" cmake doctest-dev librapidcheck-dev openssl)
 test_packages=("${unit_test_packages[@]}" curl etcd-server iproute2 libbenchmark-dev nftables
   pgbouncer postgresql python3-jsonschema python3-yaml)
+browser_packages=(chromium chromium-driver fonts-inter python3-selenium)
+web_packages=("${browser_packages[@]}" libjackson2-databind-java nginx-light python3-requests)
 lint_packages=(clang-19 clang-22 clang-format-19 clang-tidy-22 flake8 git mypy shellcheck)
 
 meson=meson

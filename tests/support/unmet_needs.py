@@ -16,6 +16,7 @@ SERVERS = {
     "stores": ["pg_ctl", "etcd"],
     "previous": ["pg_ctl", "etcd"],
     "monitoring": ["chromium", "prometheus"],
+    "web": ["chromium", "chromedriver", "nginx", "node", "javac"],
 }
 
 
