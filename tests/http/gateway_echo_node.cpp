@@ -2,6 +2,8 @@
 // gateway, and runs until a signal.
 //
 // usage: echo_node CONFIG
+#include "casty/http/gateway.hpp"
+
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -13,7 +15,6 @@
 
 #include "casty/cluster.hpp"
 #include "casty/config/load.hpp"
-#include "casty/http.hpp"
 #include "casty/persistence.hpp"
 
 namespace echo_test {
