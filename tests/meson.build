@@ -1242,6 +1242,26 @@ if not sanitized and has_postgres and is_variable('shop_client')
   )
 endif
 
+if not sanitized and is_variable('shop_example')
+  # Debian installs Selenium and Requests for its own Python.
+  system_python = find_program('/usr/bin/python3', 'python3')
+  echo_node = executable(
+    'echo_node',
+    'http/gateway_echo_node.cpp',
+    cpp_args: casty_warnings,
+    dependencies: [casty_http_dep, precompiled['unoptimized']],
+    override_options: unoptimized,
+    build_by_default: false,
+  )
+  foreach script, programs : {
+    'http/behind_nginx.py': [shop_example],
+    'http/real_clients.py': [echo_node],
+    'http/shop_page.py': [shop_example, casty_tool],
+  }
+    test(fs.stem(script), system_python, args: [files(script), programs], suite: 'web', timeout: 600)
+  endforeach
+endif
+
 # Real processes on network namespaces.
 if libpq.found() and postgres_tools.found()
   test(
