@@ -240,9 +240,9 @@ class schema_writer {
         choices.push_back(integer(type, counts) + R"(,"deprecated":true,"description":)" +
                           in_quotes(wire::unit_text_of(type) + " since 1970"));
       }
-    } else if (const integer_range all = wire::range_of(type);
-               !wire::text_of_count(type, all.least) || !wire::text_of_count(type, all.most)) {
-      choices.push_back(integer(type, all) + R"(,"description":"outside the years 0 to 9999")");
+    } else if (const integer_range range = wire::range_of(type);
+               !wire::text_of_count(type, range.least) || !wire::text_of_count(type, range.most)) {
+      choices.push_back(integer(type, range) + R"(,"description":"outside the years 0 to 9999")");
     }
     return any_schema_of(choices);
   }

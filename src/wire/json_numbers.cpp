@@ -131,9 +131,9 @@ std::vector<integer_range> numbers_of_enum(const form& type) {
       ranges.push_back({least, most});
     }
   };
-  const integer_range all = range_of(type);
-  if (is_stored_as_number && all.least < 0) {
-    add(all.least, -1);
+  const integer_range range = range_of(type);
+  if (is_stored_as_number && range.least < 0) {
+    add(range.least, -1);
   }
   // With clang, release 0.5 has no names for an enum in a class template, so callers send numbers.
   const bool is_in_template =
@@ -145,8 +145,8 @@ std::vector<integer_range> numbers_of_enum(const form& type) {
       add(value, value);
     }
   }
-  if (is_stored_as_number && all.most >= detail::named_values) {
-    add(detail::named_values, all.most);
+  if (is_stored_as_number && range.most >= detail::named_values) {
+    add(detail::named_values, range.most);
   }
   return ranges;
 }
