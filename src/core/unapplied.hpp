@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "casty/core/error.hpp"
+#include "core/error_detail.hpp"
 
 namespace casty::detail {
 
@@ -19,7 +20,7 @@ namespace casty::detail {
 [[nodiscard]] constexpr std::string_view unapplied_mark(errc code) noexcept {
   switch (code) {
     case errc::mailbox_full:
-      return "the request has not reached its handler";
+      return " has not reached its handler";
     case errc::full:
       return "; the request was not applied";
     case errc::unavailable:
@@ -40,9 +41,16 @@ namespace casty::detail {
   return reason;
 }
 
-[[nodiscard]] inline bool has_unapplied_mark(const error& failure) noexcept {
+/// The reason of `mailbox_full` names the dropped message, which must be the request itself. Any
+/// other message has only carried its `reply_to`.
+[[nodiscard]] inline bool has_unapplied_mark(const error& failure) {
   const std::string_view mark = unapplied_mark(failure.code());
-  return !mark.empty() && std::string_view(failure.what()).ends_with(mark);
+  const std::string_view text = detail_of(failure);
+  if (failure.code() == errc::mailbox_full) {
+    const std::string_view request = text.substr(0, text.find(" to entity '"));
+    return text.ends_with(": " + with_unapplied_mark(errc::mailbox_full, request));
+  }
+  return !mark.empty() && text.ends_with(mark);
 }
 
 }  // namespace casty::detail

@@ -20,7 +20,7 @@ constexpr const char* unknown_outcome_text =
 // A shard gives `overloaded` only to the original ask, never to a `reply_to` that was passed on,
 // and that code ends a retried request only in its first attempt. An attempt that meets a full
 // mailbox is retried, so such a request fails with `mailbox_full` only before its first attempt.
-bool is_certain_refusal(const error& failed, ask_kind kind) noexcept {
+bool is_certain_refusal(const error& failed, ask_kind kind) {
   return failed.code() == errc::overloaded ||
          (failed.code() == errc::mailbox_full && kind == ask_kind::retried) ||
          detail::has_unapplied_mark(failed);

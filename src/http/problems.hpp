@@ -39,7 +39,7 @@ enum class ask_kind : std::uint8_t {
 /// The status is 503 if the request was certainly not applied, 504 if a retry with its key may
 /// succeed, and otherwise 500 or 422. The text is fixed, because the error may name a node, or
 /// repeat the text of an exception.
-[[nodiscard]] problem problem_of_ask(const error& failed, ask_kind kind = ask_kind::plain);
+[[nodiscard]] problem problem_of_ask(const error& failed, ask_kind kind);
 /// A 503 if the system would not send an ask now. Later, the error would not prove that.
 [[nodiscard]] std::optional<problem> refusal_before_ask(const detail::system_services* system);
 /// The gateway has reached a limit, and has not sent the request to its entity.

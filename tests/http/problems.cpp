@@ -116,11 +116,12 @@ casty::behavior<Count> slow_counter(int& counted) {
 TEST_CASE("http/problems: a full mailbox gives 503, unless a handler has passed the request on") {
   till_cluster t;
   int counted = 0;
+  casty::sharding_options options{.num_shards = 1, .mailbox = {.capacity = 1}};
+  SUBCASE("on the direct path") {}
+  SUBCASE("with admission control") { options.wait_max = 2s; }
   t.program = [&](simulation::node& node) {
     const auto make = [&counted](const std::string& /*id*/) { return slow_counter(counted); };
-    const casty::mailbox bound{.capacity = 1};
-    (void)node.system().spawn(behaviors::sharded(make, {.num_shards = 1, .mailbox = bound}),
-                              "counters");
+    (void)node.system().spawn(behaviors::sharded(make, options), "counters");
   };
   t.run([&](simulation::cluster& c) {
     auto& client = c[3].client();
@@ -140,6 +141,16 @@ TEST_CASE("http/problems: a full mailbox gives 503, unless a handler has passed 
     CHECK(passed.status == 504);
     CHECK(passed.may_be_applied);
   });
+}
+
+TEST_CASE("http/problems: the loss of another message that holds the reply_to gives 504") {
+  const auto status_for = [](const std::string& dropped) {
+    const std::string text = "Pay to entity 'a': " + dropped + " has not reached its handler";
+    return problem_of_ask(casty::error(errc::mailbox_full, text), ask_kind::plain).status;
+  };
+
+  CHECK(status_for("Pay") == 503);
+  CHECK(status_for("RelayPay") == 504);
 }
 
 struct status_audit {

@@ -5,7 +5,6 @@
 
 #include "casty/core/detail/ask_state.hpp"
 #include "casty/runtime/events.hpp"
-#include "core/unapplied.hpp"
 #include "runtime/messaging/ask_deadlines.hpp"
 #include "runtime/messaging/ask_queue.hpp"
 #include "runtime/messaging/bounded_mailbox.hpp"
@@ -168,8 +167,6 @@ envelope* unwrap_lost_ask(envelope* carrier, dead_letter_reason reason) noexcept
     fail_with_reason(carried.request.ask,
                      carried.queue->refusal_of_attempt(worker::current()->system.now()),
                      "its mailbox is full");
-  } else if (reason == dead_letter_reason::overflow && carried.request.ask != nullptr) {
-    fail_with_reason(carried.request.ask, errc::mailbox_full, unapplied_mark(errc::mailbox_full));
   }
   return take_carried(carrier);
 }
