@@ -19,8 +19,21 @@ void append_character(std::string& to, unsigned code) {
   }
 }
 
-// Explains the values that JSON libraries write without their user's intent.
-std::string hint_for(std::string_view found) {
+// Explains the usual mistakes of people and of JSON libraries.
+std::string hint_for(std::string_view json, std::string_view found, std::string_view wanted) {
+  const std::size_t previous =
+      json.substr(0, json.size() - found.size()).find_last_not_of(" \t\r\n");
+  if ((found.starts_with('}') || found.starts_with(']')) && previous != std::string_view::npos &&
+      json[previous] == ',') {
+    return "; JSON allows no comma after the last element";
+  }
+  if (found.starts_with("//") || found.starts_with("/*")) {
+    return "; JSON allows no comments";
+  }
+  if (wanted.ends_with("number") && found.starts_with('"') &&
+      found.find_first_of("-0123456789") == 1) {
+    return "; send it without quotes";
+  }
   if (found.starts_with("null")) {
     return "; only an optional, a list or a map may be null";
   }
@@ -57,7 +70,7 @@ void json_lexer::require(bool is_met, std::string_view wanted) const {
     throw json_mistake{"expected " + std::string(wanted) +
                        (left_.empty() ? ", but the text ends"
                                       : " at byte " + std::to_string(json_.size() - left_.size())) +
-                       hint_for(left_)};
+                       hint_for(json_, left_, wanted)};
   }
 }
 

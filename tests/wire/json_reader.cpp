@@ -93,6 +93,9 @@ TEST_CASE("wire/json_reader: an error names the cause for the spellings of other
   CHECK(read_as<chrono::seconds>(R"("PT1M")").ends_with("in units of 1 s"));
   CHECK(read_as<double>("-Infinity").ends_with("quotes around NaN and Infinity"));
   CHECK(read_as<std::string>("null").ends_with("may be null"));
+  CHECK(read_as<std::int32_t>(R"("5")").ends_with("without quotes"));
+  CHECK(read_as<std::vector<std::int64_t>>("[1, ]").ends_with("comma after the last element"));
+  CHECK(read_as<std::int32_t>("1 // one").ends_with("no comments"));
 }
 
 TEST_CASE("wire/json_reader: null is an empty container, unless an optional holds that") {
