@@ -938,15 +938,15 @@ foreach part, suite : {
   )
 endforeach
 test('gateway routes', python, args: [files('http/routes_cli.py'), gateway_node], suite: 'http', timeout: 600)
-json_node = executable(
-  'json_node',
-  'http/json_node.cpp',
+json_schema_node = executable(
+  'json_schema_node',
+  'http/json_schema_node.cpp',
   cpp_args: casty_warnings,
   include_directories: include_directories('.'),
   dependencies: [casty_http_dep, precompiled['unoptimized']],
   override_options: unoptimized,
 )
-foreach part, setup : {'Usual': [gateway_node, 'http'], 'Unusual': [json_node, 'processes']}
+foreach part, setup : {'Usual': [gateway_node, 'http'], 'Unusual': [json_schema_node, 'processes']}
   test(
     'json_agreement ' + part,
     find_program('/usr/bin/python3', 'python3'),  # Debian installs jsonschema for its own Python

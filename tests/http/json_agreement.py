@@ -3,8 +3,8 @@
 
 usage: json_agreement.py PROGRAM CLASS [SEED [ROUNDS]]
 
-The class Usual needs the program gateway_node, and the class Unusual needs json_node. Each round
-changes a valid body at random. The same seed repeats a failure.
+The class Usual needs the program gateway_node, and the class Unusual needs json_schema_node.
+Each round changes a valid body at random. The same seed repeats a failure.
 """
 
 import collections

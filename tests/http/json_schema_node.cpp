@@ -1,6 +1,6 @@
 // A node whose gateway returns values of many types. It prints the port, and runs until a signal.
 //
-// usage: json_node CONFIG [text]
+// usage: json_schema_node CONFIG [text]
 #include "casty/http/gateway.hpp"
 
 #include <chrono>
@@ -21,7 +21,7 @@
 #include "support/enum_types.hpp"
 #include "support/json_enums.hpp"
 
-namespace json_node {
+namespace json_schema_node {
 
 namespace chrono = std::chrono;
 using namespace json_enums;
@@ -87,10 +87,10 @@ int serve(const std::vector<std::string>& words) {
   return node.run_until_signal() ? 0 : 1;
 }
 
-}  // namespace json_node
+}  // namespace json_schema_node
 
 int main(int count, char** words) try {
-  return json_node::serve({words + 1, words + count});
+  return json_schema_node::serve({words + 1, words + count});
 } catch (const std::exception& failed) {
   std::cerr << failed.what() << '\n';
   return 1;
