@@ -42,7 +42,8 @@ VALUES = {
     "queues": [[1], []], "contacts": [{"name": "a"}],
 }  # fmt: skip
 UNITS = {"time": 1e-6, "instant": 1e-9, "second": 1, "unix_time": 1, "day": 86_400}
-EXACT = {"small", "large", "count", "amount", "currency", "rights", "wide", "speed"}
+# These fields are rounded or sorted, and std::chrono turns the weekday 7 into 0.
+INEXACT = {"single", "real", "span", "numbers", "scores", "lines", "votes", "weekday"}
 OTHERS = [
     None, None, True, False, [], {}, [None], [[]], "", "a", "ä", "\0", "😀", "ääääa", "NaN", "nan",
     "-Infinity", "QQ==", "QR==", "QUI=", "QQ", "-_8=", "normal", "rocket", "cad", "usd", "read",
@@ -67,7 +68,8 @@ TIME_PARTS = [
 def number_near(rng, limits):
     distance = rng.choice([1, 1, 10 ** rng.randrange(19)])
     number = rng.choice(limits) + rng.randint(-distance, distance)
-    text = rng.choice(["{}", "{}", "{}.0", "{}.5", "{}0e-1", "{}e1", "{:04}"]).format(number)
+    spellings = ["{}", "{}", "{}.0", "{}.5", "{}0e-1", "{}e1", "{}.5e2", "{:04}"]
+    text = rng.choice(spellings).format(number)
     return rng.choice([number, text, Decimal(text), Decimal(text).normalize()])
 
 
@@ -141,11 +143,15 @@ class Case(unittest.TestCase):
         self.assertGreater(min(statuses[200], statuses[400]), rounds // 20, statuses)
 
     def assert_preserved(self, sent, received, story):
-        for name, value in sent.items():
-            if name in UNITS and is_time(value):
+        for name, value in sent.items() if isinstance(sent, dict) else enumerate(sent):
+            if name in INEXACT:
+                continue
+            if isinstance(value, (dict, list)):
+                self.assert_preserved(value, received[name], story)
+            elif name in UNITS and is_time(value):
                 lost = seconds_of(value) - seconds_of(received[name])
                 self.assertTrue(0 <= lost < UNITS[name], story)
-            elif name in EXACT and re.fullmatch(r"-?\d+", str(received[name])):
+            elif re.fullmatch(r"-?\d+", str(received[name])):
                 self.assertEqual(Decimal(value), Decimal(received[name]), story)
 
 
