@@ -26,7 +26,7 @@ template <class Type, class Part>
 struct has_no_json_form : detail::diagnostic {
   static_assert(detail::is_free_of<has_no_json_form>,
                 "casty::json: this part of the type has no JSON form; replace it with a type that "
-                "docs/http.md lists, or give a class a casty::stored_as");
+                "docs/json.md lists, or give a class a casty::stored_as");
 };
 
 struct json_options {
