@@ -78,9 +78,6 @@ struct http_route {
   http_watch watch = nullptr;  // only for a read that the protocol lists as `watched`
 };
 
-/// Throws if the decoder of a request has left bytes, and so has misread the request.
-void check_fields_are_read(wire::input_archive& fields);
-
 template <class Field>
 struct exposed_part {
   using type = Field;
