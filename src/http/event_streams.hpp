@@ -22,7 +22,7 @@ struct watched_read {
   detail::http_watch watch;
   detail::request_route route;
   const void* route_key;  // identifies the type and the message
-  std::string fields;     // the result of `read_json`
+  std::string fields;     // the result of `read_query`
   /// Returns the response that a GET would have. It runs on the gateway's thread.
   std::function<response(std::string reply, const error* failure)> respond;
 };
