@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/error_detail.hpp"
+#include "http/accept_header.hpp"
 #include "http/event_streams.hpp"
 #include "http/idempotency_key.hpp"
 #include "observe/query.hpp"
@@ -116,13 +117,10 @@ void complete_get(admitted_request& request, const request_head& head, std::stri
     request.parameters.emplace_back(observe::percent_decoded(name),
                                     observe::percent_decoded(value));
   }
-  if (accepts_event_stream(head.accept)) {
-    request.is_stream = request.to->has_stream();
-    const bool takes_json = head.accept.find("application/json") != std::string::npos ||
-                            head.accept.find("*/*") != std::string::npos;
-    if (!request.is_stream && !takes_json) {
-      throw not_watched_problem();
-    }
+  const accepted_content accepted = content_accepted_by(head.accept);
+  request.is_stream = accepted != accepted_content::json && request.to->has_stream();
+  if (accepted == accepted_content::only_stream && !request.is_stream) {
+    throw not_watched_problem();
   }
 }
 

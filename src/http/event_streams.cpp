@@ -1,7 +1,6 @@
 #include "http/event_streams.hpp"
 
 #include <atomic>
-#include <cctype>
 #include <cstddef>
 #include <cstdint>
 #include <list>
@@ -51,25 +50,6 @@ std::string event_text(const response& given, bool has_failed) {
 }
 
 }  // namespace
-
-bool accepts_event_stream(std::string_view accept) {
-  std::string list = ",";  // becomes ",type;parameter;,type;"
-  for (const unsigned char letter : accept) {
-    if (letter == ',') {
-      list += ";,";
-    } else if (letter != ' ' && letter != '\t') {
-      list += static_cast<char>(std::tolower(letter));
-    }
-  }
-  list += ';';
-  const std::size_t type_at = list.find(",text/event-stream;");
-  if (type_at == std::string::npos) {
-    return false;
-  }
-  const std::size_t weight_at = list.find(";q=", type_at);
-  return weight_at >= list.find(',', type_at + 1) ||
-         list[list.find_first_not_of("0.", weight_at + 3)] != ';';
-}
 
 problem not_watched_problem() {
   return {406, "not_watched",

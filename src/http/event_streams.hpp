@@ -6,7 +6,6 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <string_view>
 
 #include "casty/http/detail/typed_watch.hpp"
 #include "http/problems.hpp"
@@ -14,8 +13,6 @@
 
 namespace casty::http {
 
-/// True if the header `Accept` names `text/event-stream`, with a weight above zero.
-[[nodiscard]] bool accepts_event_stream(std::string_view accept);
 [[nodiscard]] problem not_watched_problem();
 
 struct watched_read {

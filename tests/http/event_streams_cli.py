@@ -97,21 +97,6 @@ class OneNode(Case):
     def actors(self):
         return self.metric("actors_started_total") - self.metric("actors_stopped_total")
 
-    def test_only_a_caller_that_names_the_type_gets_a_stream(self):
-        api = self.node()
-        self.write(api, "x")
-        for accept, subtype in {
-            "*/*": "json",
-            "text/event-stream; q=0.0, */*": "json",
-            "text/event-streams, */*": "json",
-            "text/html, Text/Event-Stream;q=0.5": "event-stream",
-            "text/event-stream, */*;q=0": "event-stream",
-        }.items():
-            with contextlib.closing(api.link()) as link:
-                link.request("GET", "/boards/a/Show", headers={"Accept": accept})
-                with link.getresponse() as reply:
-                    self.assertEqual(reply.headers.get_content_subtype(), subtype, accept)
-
     def test_a_rejection_becomes_a_value_and_returns_after_an_erasure(self):
         api = self.node()
         stream = self.follow(api)

@@ -95,9 +95,31 @@ class Routes(Case):
         self.assertEqual(self.api.headers["Cache-Control"], "no-store")
 
     def test_a_read_that_is_not_watched_has_only_json(self):
-        self.assert_problem(self.get("List", {"Accept": "text/event-stream"}), 406)
-        both = {"Accept": "text/event-stream, application/json"}
-        self.assertEqual(self.get("List", both), (200, {}))
+        for rest in ["", ", */*;q=0", ", application/json;q=0.000, */*"]:
+            self.assert_problem(self.get("List", {"Accept": "text/event-stream" + rest}), 406)
+        for rest in ["application/json", "Application/JSON;q=0.1", "application/*", "*/*; q=.2"]:
+            self.assertEqual(self.get("List", {"Accept": "text/event-stream, " + rest}), (200, {}))
+
+    def test_a_watched_read_has_the_content_that_its_caller_prefers(self):
+        self.api.call("/boards/a/Write", {"text": "x"})
+        for accept, subtype in {
+            "*/*": "json",
+            "text/*": "json",
+            "text/event-streams, */*": "json",
+            "text/event-stream; q=0.0, */*": "json",
+            "text/event-stream;q=0.5, */*": "json",
+            "text/event-stream;q=0.25, application/json;charset=utf-8;q=0.3": "json",
+            "application/json, text/event-stream": "json",
+            "text/event-stream, application/json": "event-stream",
+            "application/json;q=0.999, text/event-stream;q=1.0": "event-stream",
+            "*/*, text/event-stream": "event-stream",
+            "text/html, Text/Event-Stream;q=0.5": "event-stream",
+            "text/event-stream, */*;q=0": "event-stream",
+        }.items():
+            with contextlib.closing(self.api.link()) as link:
+                link.request("GET", "/boards/a/Show", headers={"Accept": accept})
+                with link.getresponse() as reply:
+                    self.assertEqual(reply.headers.get_content_subtype(), subtype, accept)
 
     def test_equal_replies_have_the_same_etag_on_each_gateway(self):
         for item in "abcdefgh":
