@@ -109,9 +109,6 @@ void check_post(const admitted_request& request, const request_head& head, std::
 }
 
 void complete_get(admitted_request& request, const request_head& head, std::string_view query) {
-  if (head.has_body) {
-    refuse_request("a GET has no body; send the fields as query parameters, or use POST");
-  }
   request.is_get = true;
   for (const auto& [name, value] : split_query(query)) {
     request.parameters.emplace_back(observe::percent_decoded(name),
@@ -139,6 +136,14 @@ response refuse_method_of(const route& target) {
 bool is_get_or_head(const request_head& head) noexcept {
   const std::string_view method = head.method;
   return method == "GET" || method == "HEAD";
+}
+
+std::optional<response> refusal_of_body(const admitted_request& request, std::string_view body) {
+  if (!request.is_get || body.empty()) {
+    return std::nullopt;
+  }
+  return response_of(
+      {400, "bad_request", "a GET has no body; send the fields as query parameters, or use POST"});
 }
 
 response method_refusal(std::string_view allowed, const std::string& cause) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -32,6 +33,11 @@ struct admitted_request {
 [[nodiscard]] std::variant<admitted_request, response> admit_to_route(const request_head& head,
                                                                       const route_registry& routes,
                                                                       const http_options& options);
+
+/// Refuses a GET with a body. The head cannot decide that, because some proxies give each request a
+/// chunked body, which may be empty.
+[[nodiscard]] std::optional<response> refusal_of_body(const admitted_request& request,
+                                                      std::string_view body);
 
 [[nodiscard]] bool is_get_or_head(const request_head& head) noexcept;
 /// @param allowed  A literal, for the header `Allow`.

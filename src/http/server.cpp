@@ -144,6 +144,9 @@ class gateway_service final : public observe::http_service {
   observe::http_result serve(const request_head& /*head*/, std::string_view body,
                              const observe::http_responder& responder) override {
     caller& asker = callers_.at(responder.connection);
+    if (auto refusal = refusal_of_body(asker.request, body)) {
+      return std::move(*refusal);
+    }
     if (asker.request.is_stream) {
       return open_stream(asker, responder);
     }

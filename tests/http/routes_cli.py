@@ -78,6 +78,12 @@ class Routes(Case):
         self.assert_problem(self.get("Echo?text=%"), 400)
         self.assert_problem(self.get("List", JSON, body={"buckets": 1}), 400)
 
+    def test_a_chunked_get_is_refused_only_if_it_has_content(self):
+        chunked = {"Transfer-Encoding": "chunked"}
+        link = self.enterContext(contextlib.closing(self.api.link()))
+        self.assertEqual(self.get("List", chunked, body=b"0\r\n\r\n", link=link), (200, {}))
+        self.assert_problem(self.get("List", chunked, body=b"2\r\n{}\r\n0\r\n\r\n", link=link), 400)
+
     def test_a_get_ignores_an_idempotency_key(self):
         for count in [1, 2]:
             self.stock("tea")
