@@ -52,7 +52,6 @@ constexpr auto failure_statuses = std::to_array<failure_status>({
     {412, "PreconditionFailed", "The condition in If-Match or If-None-Match is not met"},
     {413, "BodyTooLarge", "The body or its decoded message is too large"},
     {415, "BadContentType", "The type or the encoding of the content is not supported"},
-    {417, "BadExpectation", "The value of the header Expect is not supported"},
     {422, "KeyReused", "The Idempotency-Key was used for another request"},
     {431, "HeadersTooLarge", "The headers are too large"},
     {500, "Failed", "The request has failed; do not retry it automatically"},

@@ -196,6 +196,10 @@ class Routes(Case):
         kinds = {("text/event-stream" in str(each), "406" in each["responses"]) for each in reads}
         self.assertEqual(kinds, {(True, False), (False, True)})
 
+    def test_an_unknown_expectation_is_ignored(self):
+        self.assertEqual(self.stock("tea", headers={"Expect": "nothing"}), (204, None))
+        self.assertNotIn("417", self.operations("Stock")["post"]["responses"])
+
     def test_a_listed_host_is_allowed(self):
         for host, status in [("shop.example", 200), ("localhost", 200), ("a.shop.example", 403)]:
             self.assertEqual(self.get("List", {"Host": host})[0], status)
