@@ -269,10 +269,12 @@ void http_connection::respond(const http_response& response) {
        "the " + host_->options.name + " has no room for the reply", may_be_applied}));
 }
 
-// Some clients buffer a body without chunks, but HTTP/1.0 does not have them.
+// Some clients buffer a body without chunks, but HTTP/1.0 does not have them. Without
+// `no-transform`, a proxy that compresses would hold the events back in its buffer.
 void http_connection::begin_stream() {
   using ending = response_framing::ending;
   const http_response head{.content_type = "text/event-stream",
+                           .cache_control = "no-store, no-transform",
                            .headers = "Vary: Accept\r\nX-Accel-Buffering: no\r\n"};
   host_->service->on_response(head.status);
   stream_ = {.is_chunked = parser_->get().version() >= 11,

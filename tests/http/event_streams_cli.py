@@ -102,6 +102,7 @@ class OneNode(Case):
         stream = self.follow(api)
         self.assertEqual(stream.reply.headers.get_content_type(), "text/event-stream")
         self.assertEqual(stream.reply.headers["X-Accel-Buffering"], "no")
+        self.assertEqual(stream.reply.headers["Cache-Control"], "no-store, no-transform")
         self.assert_event(stream, "rejected", status=404, reason="blank")
         self.write(api, "first")
         self.assertEqual(stream.event(), ("message", "first"))
