@@ -264,6 +264,10 @@ void http_connection::respond(const http_response& response) {
   }
   // Clients and proxies retry a 503 by themselves, which would apply the request again.
   const bool may_be_applied = phase_ == phase::serving && head_.method != "GET";
+  if (response.body.size() > http_budget::bytes_max) {  // no retry can succeed
+    return write_response(host_->service->explain(
+        {500, "too_large", "a reply may have at most 64 MiB; request less data", may_be_applied}));
+  }
   write_response(host_->service->explain(
       {may_be_applied ? 504U : 503U, "overloaded",
        "the " + host_->options.name + " has no room for the reply", may_be_applied}));

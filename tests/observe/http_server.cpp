@@ -34,7 +34,8 @@ struct fixed_clock final : casty::clock {
   }
 };
 
-// "/events" is a stream, and "/throw" throws. Another target is the status of the response.
+// "/events" is a stream, "/throw" throws, and "/huge" exceeds the budget. Another target is the
+// status of the response.
 struct scripted_service final : observe::http_service {
   std::optional<http_response> admit(std::uint64_t /*connection*/,
                                      const request_head& /*head*/) override {
@@ -44,6 +45,9 @@ struct scripted_service final : observe::http_service {
                              const http_responder& responder) override {
     if (head.access.target == "/throw") {
       throw std::runtime_error("the service has failed");
+    }
+    if (head.access.target == "/huge") {
+      return http_response{200, std::string(observe::http_budget::bytes_max + 1, '#')};
     }
     if (head.access.target == "/events") {
       stream.set_value(responder);
@@ -150,6 +154,13 @@ TEST_CASE("observe/http_server: an exception of the service closes only its conn
 
   CHECK(caller(running, "GET /throw HTTP/1.0\r\n\r\n").read().empty());
   CHECK(caller(running, "GET /200 HTTP/1.0\r\n\r\n").read().ends_with("<>"));
+}
+
+TEST_CASE("observe/http_server: a reply that exceeds the whole budget is not offered a retry") {
+  const running_server running;
+
+  CHECK(caller(running, "GET /huge HTTP/1.0\r\n\r\n").read().starts_with("HTTP/1.1 500 "));
+  CHECK(caller(running, "POST /huge HTTP/1.0\r\n\r\n").read().starts_with("HTTP/1.1 500 "));
 }
 
 TEST_CASE("observe/http_server: a drain ends a stream with its last event and chunk") {
