@@ -47,6 +47,18 @@ unsigned flag_bits_of(const form& type) noexcept {
   return type.has(detail::type_trait::flags) || (has_only_bits && !is_sequence) ? all_bits : 0;
 }
 
+// g++ also writes angle brackets for an unnamed namespace, as in "<unnamed>::Side::buy".
+bool is_in_class_template(const form& type) noexcept {
+  const std::string_view spelling = type.names->spellings.front();
+  for (std::size_t at = spelling.find(">::"); at != std::string_view::npos;
+       at = spelling.find(">::", at + 1)) {
+    if (!spelling.substr(0, at).ends_with("<unnamed")) {
+      return true;
+    }
+  }
+  return false;
+}
+
 wide_integer unit_ns_of(const form& time) noexcept {
   return wide_integer{time.numerator} * (second_ns / time.denominator);
 }
@@ -136,8 +148,7 @@ std::vector<integer_range> numbers_of_enum(const form& type) {
     add(range.least, -1);
   }
   // With clang, release 0.5 has no names for an enum in a class template, so callers send numbers.
-  const bool is_in_template =
-      std::string_view(type.names->spellings.front()).find(">::") != std::string_view::npos;
+  const bool is_in_template = is_in_class_template(type);
   const unsigned flag_bits = is_stored_as_number ? flag_bits_of(type) : 0;
   for (unsigned value = 0; value < detail::named_values; ++value) {
     if ((flag_bits != 0 && (value & ~flag_bits) == 0) ||

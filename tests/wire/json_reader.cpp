@@ -121,6 +121,18 @@ TEST_CASE("wire/json_reader: a number that is known to be no enumerator is refus
   CHECK(read_as<Size>("200") == ": expected one of: small, large");
 }
 
+namespace {
+
+// NOLINTNEXTLINE(readability-identifier-naming): a type of the user
+enum class Door : std::uint8_t { open, shut };
+
+}  // namespace
+
+TEST_CASE("wire/json_reader: an enum of an unnamed namespace does not count as one of a template") {
+  CHECK(read_as<Door>("1") == ": expected one of: open, shut");
+  CHECK(read_as<Box<Door>::Kind>("1") == R"("tall")");
+}
+
 TEST_CASE("wire/json_reader: from_json reads the unusual values that to_json writes") {
   const chrono::year_month_day invalid{};
 
