@@ -27,24 +27,23 @@ std::int64_t exponent_in(std::string_view text) noexcept {
   return text.find('-') == std::string_view::npos ? amount : -amount;
 }
 
-// Zero unless the enum is a set of flags. Without an `operator|`, that takes two or more single
-// bits, no other values than their combinations, and not just a sequence such as 0, 1, 2.
+// Zero unless the enum is a set of flags. Without an `operator|`, that takes three or more single
+// bits, and no other values than zero and their union. An ordinary enum often has the values 1 and
+// 2, or a gap where an enumerator was removed, and its handlers do not expect other numbers.
 unsigned flag_bits_of(const form& type) noexcept {
   unsigned all_bits = 0;
   unsigned single_bits = 0;
-  unsigned count = 0;
-  unsigned first = 0;
-  for (unsigned value = 0; value < type.words.size(); ++value) {
+  unsigned combinations = 0;
+  for (unsigned value = 1; value < type.words.size(); ++value) {
     if (!type.words[value].empty()) {
       all_bits |= value;
       single_bits |= std::has_single_bit(value) ? value : 0;
-      first = count == 0 ? value : first;
-      ++count;
+      combinations += std::has_single_bit(value) ? 0 : 1;
     }
   }
-  const bool is_sequence = count > 2 && first + count == type.words.size();
-  const bool has_only_bits = all_bits == single_bits && std::popcount(all_bits) > 1;
-  return type.has(detail::type_trait::flags) || (has_only_bits && !is_sequence) ? all_bits : 0;
+  const unsigned unions = enumerator_of(type, single_bits).empty() ? 0 : 1;
+  const bool has_only_bits = std::popcount(single_bits) >= 3 && combinations == unions;
+  return type.has(detail::type_trait::flags) || has_only_bits ? all_bits : 0;
 }
 
 // g++ also writes angle brackets for an unnamed namespace, as in "<unnamed>::Side::buy".

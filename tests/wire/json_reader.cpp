@@ -123,14 +123,25 @@ TEST_CASE("wire/json_reader: a number that is known to be no enumerator is refus
 
 namespace {
 
-// NOLINTNEXTLINE(readability-identifier-naming): a type of the user
+// NOLINTBEGIN(readability-identifier-naming): types of the user
 enum class Door : std::uint8_t { open, shut };
+enum class Side : std::uint8_t { buy = 1, sell = 2 };
+enum class Stage : std::uint8_t { open, paid, packed, sent = 4, lost = 5 };  // 3 was removed
+enum class Days : std::uint8_t { none, friday = 1, saturday = 2, sunday = 4, all = 7 };
+// NOLINTEND(readability-identifier-naming)
 
 }  // namespace
 
 TEST_CASE("wire/json_reader: an enum of an unnamed namespace does not count as one of a template") {
   CHECK(read_as<Door>("1") == ": expected one of: open, shut");
   CHECK(read_as<Box<Door>::Kind>("1") == R"("tall")");
+}
+
+TEST_CASE("wire/json_reader: an enum without an operator has flags only if its values are bits") {
+  CHECK(read_as<Side>("0") == ": expected one of: buy, sell");
+  CHECK(read_as<Side>("3") == ": expected one of: buy, sell");
+  CHECK(read_as<Stage>("3") == ": expected one of: open, paid, packed, sent, lost");
+  CHECK(read_as<std::vector<Days>>("[6,7]") == R"([6,"all"])");
 }
 
 TEST_CASE("wire/json_reader: from_json reads the unusual values that to_json writes") {
