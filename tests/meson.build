@@ -1388,7 +1388,7 @@ if cpp.get_id() == 'clang' and get_option('b_sanitize').contains('address') and 
   foreach program, arguments : {
     'wire/codec_fuzz.cpp': [],
     'wire/field_plan_fuzz.cpp': [],
-    'wire/json_fuzz.cpp': [],
+    'wire/json_fuzz.cpp': ['-max_len=256', '-len_control=0'],
     'persistence/sqlite/stream_rows_fuzz.cpp': [],
     'testkit/faulty_disk_fuzz.cpp': [],
     'consensus/raft_codec_fuzz.cpp': [],
