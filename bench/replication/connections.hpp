@@ -1,5 +1,5 @@
 /// @file
-/// TCP connections of one thread to one server on the loopback interface.
+/// TCP connections of one thread to servers on the loopback interface.
 #pragma once
 
 #include <array>
@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <sstream>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -24,11 +25,16 @@ namespace bench {
 
 class connections {
  public:
-  /// @param address  HOST:PORT, in 127.0.0.0/8.
-  connections(const std::string& address, std::size_t count)
+  /// @param addresses  HOST:PORT in 127.0.0.0/8, or several with commas, which are used in turn.
+  connections(const std::string& addresses, std::size_t count)
       : epoll_(checked(::epoll_create1(0), "epoll_create1")), links_(count), events_(count) {
-    const sockaddr_in server = parsed(address);
+    std::vector<sockaddr_in> servers;
+    std::istringstream list(addresses + ',');
+    for (std::string address; std::getline(list, address, ',');) {
+      servers.push_back(parsed(address));
+    }
     for (std::size_t at = 0; at < count; ++at) {
+      const sockaddr_in& server = servers[at % servers.size()];
       const int socket = links_[at].socket = checked(::socket(AF_INET, SOCK_STREAM, 0), "socket");
       const int yes = 1;
       checked(::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes)), "setsockopt");

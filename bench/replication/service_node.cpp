@@ -9,6 +9,9 @@
 //
 //   load PLAN          runs a `load_plan`
 //   read PREFIX KEYS   the sum of these balances
+//
+// With -DWITH_GATEWAY, this is bench_http_node for `bench/run http`. A host then also serves
+// deposits through HTTP, and its reply has the port.
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
@@ -27,6 +30,9 @@
 #include "casty/persistence.hpp"
 #include "casty/runtime/metrics.hpp"
 #include "replication/load.hpp"
+#ifdef WITH_GATEWAY
+#include "casty/http.hpp"
+#endif
 
 struct Deposit {
   std::string note;
@@ -74,12 +80,20 @@ void host(const std::vector<std::string>& words) {
     options = {.passivate_after = std::chrono::hours(1), .running_max = running};
   }
   node.host(accounts, account(), options);
+#ifdef WITH_GATEWAY
+  casty::http_gateway gateway(node, {.host = words.at(1).substr(0, colon)});
+  gateway.expose<Deposit>(accounts);
+  const std::uint16_t gateway_port = gateway.port();
+#else
+  const std::uint16_t gateway_port = 0;
+#endif
 
   for (std::string line; std::getline(std::cin, line);) {
     const casty::metrics_snapshot now = casty::metrics_of(node);
     std::cout << R"({"copies":)" << now.value_of("casty_replication_copies_in_sync_min")
               << R"(,"ownerless":)" << now.value_of("casty_shards_without_owner") << R"(,"moves":)"
-              << now.value_of("casty_shard_moves_total") << "}\n"
+              << now.value_of("casty_shard_moves_total") << R"(,"gateway":)" << gateway_port
+              << "}\n"
               << std::flush;
   }
 }

@@ -1,4 +1,4 @@
-// The client of Redis and etcd: bench_store_client redis|redis_on_disk|etcd.
+// The client of Redis, etcd and web services: bench_store_client redis|redis_on_disk|etcd|http.
 //
 // Reads commands from its standard input, and prints a line of JSON for each:
 //
@@ -12,6 +12,7 @@
 #include <string>
 
 #include "replication/etcd_client.hpp"
+#include "replication/http_client.hpp"
 #include "replication/load.hpp"
 #include "replication/redis_client.hpp"
 
@@ -86,6 +87,11 @@ std::string execute(const std::string& store, const std::string& command) {
     bench::redis_client client(address, plan, store == "redis_on_disk");
     return run_load(client, plan);
   }
+  if (verb == "load" && store == "http") {
+    const bench::load_plan plan = bench::read_plan(words);
+    bench::http_client client(address, plan);
+    return run_load(client, plan);
+  }
   if (std::string prefix; verb == "probe" && store == "etcd" && words >> prefix) {
     bench::etcd_client client(address, prefix);
     return probe(client, bench::key_name(prefix, 0));
@@ -98,7 +104,7 @@ std::string execute(const std::string& store, const std::string& command) {
 int main(int argument_count, char** arguments) {
   try {
     if (argument_count != 2) {
-      throw std::runtime_error("usage: bench_store_client redis|redis_on_disk|etcd");
+      throw std::runtime_error("usage: bench_store_client redis|redis_on_disk|etcd|http");
     }
     for (std::string command; std::getline(std::cin, command);) {
       std::cout << execute(arguments[1], command) << '\n' << std::flush;

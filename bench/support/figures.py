@@ -36,7 +36,9 @@ COUNTERS = {
 }
 RIVALS = ("caf", "sobjectizer", "erlang")
 RIVAL_NAMES = {"caf": "CAF", "sobjectizer": "SObjectizer", "erlang": "Erlang",
-               "redis": "Redis", "etcd": "etcd", "postgres": "PostgreSQL"}
+               "redis": "Redis", "etcd": "etcd", "postgres": "PostgreSQL",
+               "node_postgres": "Node.js on PostgreSQL", "restate": "Restate",
+               "restate_tuned": "tuned Restate"}
 
 
 class Failed(RuntimeError):

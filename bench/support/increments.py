@@ -154,7 +154,7 @@ def repeat_steps(options: argparse.Namespace, planned: list[Step]) -> tuple[Valu
             try:
                 with servers_in(options.scratch) as servers:
                     for name, value in step.measure(servers, names).items():
-                        values[step.store].setdefault(name, []).append(value)
+                        values.setdefault(step.store, {}).setdefault(name, []).append(value)
             except RuntimeError as problem:
                 say(f"bench/run: {step.store}: {problem}")
                 failed.append(step.store)

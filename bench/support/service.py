@@ -33,6 +33,9 @@ class Setup:
     workers: int = 0
     running: int = 0  # entities that a host keeps, in place of the default
     libraries: pathlib.Path | None = None  # in place of those of the build
+    program: str = "bench_service_node"
+    has_client: bool = True
+    profiler: tuple[str, ...] = ()  # a command that runs each process
 
 
 class Service(Store):
@@ -41,7 +44,7 @@ class Service(Store):
     def __init__(self, servers: Servers, build: pathlib.Path, setup: Setup) -> None:
         self.servers, self.setup = servers, setup
         self.command = [*(["env", f"LD_LIBRARY_PATH={setup.libraries}"] if setup.libraries else []),
-                        build.resolve() / "bench/bench_service_node"]
+                        *setup.profiler, build.resolve() / "bench" / setup.program]
         self.addresses = free_addresses(setup.hosts)
         self.start()
 
@@ -54,8 +57,13 @@ class Service(Store):
             for address in self.addresses]
         for each in self.hosts:
             each.ask("status")
-        self.client = self.servers.start("client", *self.command, "client", setup.workers, *seeds)
+        if setup.has_client:
+            self.start_client()
         self.servers.wait_until("shards that stay where they are", self.is_settled)
+
+    def start_client(self) -> None:
+        self.client = self.servers.start("client", *self.command, "client", self.setup.workers,
+                                         *self.addresses[:3])
 
     def restart(self) -> None:
         """Returns when the hosts have checked their files, and read no more."""
