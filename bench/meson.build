@@ -152,6 +152,14 @@ endforeach
 
 subdir('rivals')
 
+# For bench/instructions/count.
+bench_instructions = executable(
+  'bench_instructions',
+  'instructions/scenarios.cpp',
+  cpp_args: casty_warnings,
+  dependencies: casty_observe_dep,
+)
+
 # The script that compares all results with the goals and with other libraries.
 foreach suites : [['micro', 'savina'], ['goals']]
   name = '_'.join(suites)
@@ -166,7 +174,7 @@ foreach suites : [['micro', 'savina'], ['goals']]
       '--json', meson.current_build_dir() / name + '.json',
       '--svg', meson.current_build_dir() / name + '.svg',
     ],
-    depends: [bench_executables, rival_programs],
+    depends: [bench_executables, bench_instructions, rival_programs],
     suite: 'bench',
     timeout: 240,
   )
@@ -253,6 +261,33 @@ if is_variable('casty_cluster_dep')
     suite: 'bench',
     timeout: 300,
   )
+  # Without `job_instructions`: on a busy machine, nodes under callgrind lose their member leases.
+  test(
+    'bench run counts',
+    python,
+    args: [
+      files('run'), 'counts',
+      '--build', meson.project_build_root(), '--tiny', '--filter', 'actors|job_calls',
+    ],
+    depends: [bench_instructions, replication_programs],
+    suite: 'bench',
+    timeout: 300,
+  )
+  http_node = executable(
+    'bench_http_node',
+    'replication/service_node.cpp',
+    cpp_args: [casty_warnings, '-DWITH_GATEWAY'],
+    dependencies: [cluster_dep, casty_http_dep],
+  )
+  # `meson test --test-args='--npm FOLDER'` adds the rivals.
+  test(
+    'bench run http',
+    python,
+    args: [files('run'), 'http', '--build', meson.project_build_root(), '--tiny'],
+    depends: [http_node, replication_programs],
+    suite: 'bench',
+    timeout: 300,
+  )
   aged_node = executable(
     'bench_aged_node',
     'replication/aged_node.cpp',
@@ -292,13 +327,6 @@ if get_option('b_sanitize') == 'none'
   )
 endif
 
-# For bench/instructions/count.
-bench_instructions = executable(
-  'bench_instructions',
-  'instructions/scenarios.cpp',
-  cpp_args: casty_warnings,
-  dependencies: casty_observe_dep,
-)
 if get_option('tests').allowed()
   foreach scenario : ['ping-pong', 'ask', 'spawn']
     test('instructions ' + scenario, bench_instructions, args: [scenario, '1000'], suite: 'bench')

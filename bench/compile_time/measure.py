@@ -5,9 +5,9 @@ usage: measure.py BUILD_FOLDER [--tiny] [--json FILE] [--headers] [COMPILER...]
 
 BUILD_FOLDER is a build folder of Meson, from which the include folders are read. The default
 compilers are g++ and clang++-19, if they are installed. A figure is the minimum CPU time of
-several compilations, because other load can only increase it. The goals apply to g++; clang may
-take 50 % longer. --headers also measures each header alone. --tiny compiles everything once, as a
-test.
+several compilations, because other load can only increase it. The goals are multiples of the time
+of the standard headers, as in support/goals.py. --headers also measures each header alone. --tiny
+compiles everything once, as a test.
 """
 
 import argparse
@@ -137,24 +137,26 @@ def figures_of(least):
     """[(what, figure, unit, goal or None)]."""
     time = {name: figure[0] for name, figure in least.items()}
     memory = {name: figure[1] for name, figure in least.items()}
+    standard = time["standard"] - time["empty"]
+    header = time["header"] - time["empty"]
     figures = [
-        ("casty/actor.hpp over an empty file", time["header"] - time["empty"], "ms", 150),
+        ("casty/actor.hpp over an empty file", header, "ms", 1.5 * standard),
         ("casty/actor.hpp, memory", memory["header"], "MB", None),
-        ("of it, standard headers", time["standard"] - time["empty"], "ms", None),
-        ("of it, Boost.Hana over these", time["hana"] - time["standard"], "ms", 60),
+        ("of it, standard headers", standard, "ms", None),
+        ("of it, Boost.Hana over these", time["hana"] - time["standard"], "ms", 0.6 * standard),
         ("of it, Boost.PFR over these", time["pfr"] - time["standard"], "ms", None),
     ]
-    for level, goal in (("-O0", 20), ("-O2", 40)):
+    for level, goal in (("-O0", 0.2 * standard), ("-O2", 0.4 * standard)):
         cost = (time[f"ten {level}"] - time[f"header {level}"]) / BEHAVIORS
         figures.append((f"a behavior of 4 messages, {level}", cost, "ms", goal))
     for size in SIZES:
         whole = time[f"protocol {size}"]
-        goal = 250 if size == 128 else None
+        goal = 2.5 * standard if size == 128 else None
         figures.append((f"protocol of {size}, header included", whole - time["empty"], "ms", goal))
         figures.append((f"protocol of {size}, without header", whole - time["header"], "ms", None))
     figures.append(("protocol of 128, memory", memory["protocol 128"], "MB", 120))
     for form in FORMS:
-        goal = None if form == "plain" else round(2 * time["plain"])
+        goal = None if form == "plain" else 2 * time["plain"]
         figures.append((f"syntax of {LARGE} messages, {form}", time[form], "ms", goal))
     return figures
 
@@ -164,7 +166,7 @@ def report(compiler, figures):
     for what, figure, unit, goal in figures:
         verdict = ""
         if goal is not None:
-            verdict = f"  goal {goal}, " + ("met" if figure <= goal else "missed")
+            verdict = f"  goal {goal:.0f}, " + ("met" if figure <= goal else "missed")
         print(f"  {what:38} {figure:7.1f} {unit}{verdict}")
 
 

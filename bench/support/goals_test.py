@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
 """Tests the evaluation of goals, the parser for the output of other libraries, and the plot."""
 
+import argparse
+import contextlib
+import io
 import json
 import pathlib
 import re
@@ -9,69 +12,89 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import unittest.mock
 
 sys.dont_write_bytecode = True
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "bench"))
 
-from support import aged, aged_cluster, failures, figures, goals, increments, ledger, plot
+from support import aged, aged_cluster, callgrind, counts, failures, figures, goals, increments
+from support import ledger, plot, servers, stores, verdicts, web
 
 RATES = {"caf": 10, "erlang": 3}
 
 
 def judge(goal, measured, rivals=None):
-    rows = goals.judged([goal], measured, rivals or {}, statistics.median)
+    rows = verdicts.judged([goal], measured, rivals or {}, statistics.median)
     return next(iter(rows))
+
+
+def goal_of(suite, bench):
+    [goal] = (each for each in suite() if each.bench == bench)
+    return goal
 
 
 class Verdicts(unittest.TestCase):
     def test_a_median_decides(self):
-        goal = goals.Goal(goals.PATH, "", "a", at_most=10)
+        goal = verdicts.Goal(goals.PATH, "", "a", at_most=10)
         self.assertEqual(judge(goal, {"a": [9, 10, 90]})["verdict"], "met")
         self.assertEqual(judge(goal, {"a": [9, 11, 12]})["verdict"], "missed")
 
     def test_a_bench_that_did_not_run_is_not_measured(self):
-        goal = goals.Goal(goals.PATH, "", "a", at_most=10)
+        goal = verdicts.Goal(goals.PATH, "", "a", at_most=10)
         self.assertEqual(judge(goal, {})["verdict"], "not measured")
 
     def test_allocations_miss_a_goal_of_none(self):
-        goal = goals.Goal(goals.PATH, "", "a", at_most=10, no_allocations=True)
+        goal = verdicts.Goal(goals.PATH, "", "a", at_most=10, no_allocations=True)
         self.assertEqual(judge(goal, {"a": [9], "a/allocations": [0]})["verdict"], "met")
         self.assertEqual(judge(goal, {"a": [9], "a/allocations": [0.01]})["verdict"], "missed")
 
     def test_more_is_better_where_a_goal_says_so(self):
-        goal = goals.Goal(goals.CORES, "", "a", at_least=1.8)
+        goal = verdicts.Goal(goals.CORES, "", "a", at_least=1.8)
         self.assertEqual(judge(goal, {"a": [1.8]})["verdict"], "met")
         self.assertEqual(judge(goal, {"a": [1.7]})["verdict"], "missed")
 
     def test_a_figure_over_another_and_less_another(self):
         measured = {"a": [30], "b": [20]}
-        over = goals.Goal(goals.PATH, "", "a", at_most=2, over="b")
-        minus = goals.Goal(goals.PATH, "", "a", at_most=2, minus="b")
+        over = verdicts.Goal(goals.PATH, "", "a", at_most=2, over="b")
+        minus = verdicts.Goal(goals.PATH, "", "a", at_most=2, minus="b")
         self.assertEqual(judge(over, measured)["value"], 1.5)
         self.assertEqual(judge(minus, measured)["value"], 10)
         self.assertEqual(judge(minus, measured)["verdict"], "missed")
 
+    def test_a_baseline_makes_the_verdict_independent_of_the_machine(self):
+        goal = verdicts.Goal(goals.PATH, "", "a", at_most=2, baseline="b")
+        for speed in (1, 100):
+            row = judge(goal, {"a": [20 * speed], "b": [10 * speed]})
+            self.assertEqual((row["value"], row["ratio"], row["verdict"]), (20 * speed, 2, "met"))
+            self.assertEqual(judge(goal, {"a": [21 * speed], "b": [10 * speed]})["verdict"],
+                             "missed")
+
+    def test_a_missing_baseline_leaves_a_goal_open_unless_the_benchmark_allocates(self):
+        goal = verdicts.Goal(goals.PATH, "", "a", at_most=2, baseline="b", no_allocations=True)
+        self.assertEqual(judge(goal, {"a": [1]})["verdict"], "not measured")
+        self.assertEqual(judge(goal, {"a": [1], "a/allocations": [1]})["verdict"], "missed")
+
     def test_each_rival_must_be_left_behind(self):
-        goal = goals.Goal(goals.BESIDE, "", "a", rates=RATES)
+        goal = verdicts.Goal(goals.BESIDE, "", "a", rates=RATES)
         rivals = {"caf": {"a": [100]}, "erlang": {"a": [30]}}
         self.assertEqual(judge(goal, {"a": [10]}, rivals)["verdict"], "met")
         self.assertEqual(judge(goal, {"a": [10.1]}, rivals)["verdict"], "missed")
 
     def test_a_missing_rival_leaves_a_goal_open_unless_another_is_too_fast(self):
-        goal = goals.Goal(goals.BESIDE, "", "a", rates=RATES)
+        goal = verdicts.Goal(goals.BESIDE, "", "a", rates=RATES)
         rivals = {"caf": None, "erlang": {"a": [30]}}
         self.assertEqual(judge(goal, {"a": [10]}, rivals)["verdict"], "not measured")
         self.assertEqual(judge(goal, {"a": [11]}, rivals)["verdict"], "missed")
 
     def test_a_rival_that_lacks_the_figure_leaves_a_goal_open(self):
-        goal = goals.Goal(goals.BESIDE, "", "a", rates=RATES)
+        goal = verdicts.Goal(goals.BESIDE, "", "a", rates=RATES)
         rivals = {"caf": {"b": [100]}, "erlang": {"a": [30]}}
         self.assertEqual(judge(goal, {"a": [10]}, rivals)["verdict"], "not measured")
 
     def test_a_rate_is_shown_per_second_and_compared_by_its_time(self):
-        goal = goals.Goal(goals.REPLICATED, "", "a", rates={"redis": 2}, is_rate=True)
-        [row] = goals.judged([goal], {"a": [1e3, 2e3, 4e3]}, {"redis": {"a": [2e3]}}, min)
+        goal = verdicts.Goal(goals.REPLICATED, "", "a", rates={"redis": 2}, is_rate=True)
+        [row] = verdicts.judged([goal], {"a": [1e3, 2e3, 4e3]}, {"redis": {"a": [2e3]}}, min)
         self.assertEqual((row["value"], row["least"], row["greatest"]), (1e6, 25e4, 1e6))
         self.assertEqual(row["rivals"], {"redis": (5e5, 2)})
         self.assertEqual(row["verdict"], "met")
@@ -83,11 +106,123 @@ class Verdicts(unittest.TestCase):
                                  for goal in goals.replication() if goal.rates})
 
     def test_each_goal_stands_once_in_its_table(self):
-        known = [(goal.table, goal.what)
-                 for goal in (*goals.all_goals(), *goals.cluster(), *goals.failures(),
-                              *goals.replication(), *goals.data(), *goals.catch_up(),
-                              *goals.service(), *goals.aged_service())]
+        known = [(goal.table, goal.what) for suite in goals.of_all_suites() for goal in suite]
         self.assertEqual(len(known), len(set(known)))
+
+
+class Goals(unittest.TestCase):
+    def test_only_a_deadline_limits_a_time_or_a_rate(self):
+        for goal in (goal for suite in goals.of_all_suites() for goal in suite):
+            has_limit = goal.at_most is not None or goal.at_least is not None
+            if has_limit and (goal.unit in figures.UNITS or goal.unit.endswith("/s")):
+                self.assertTrue(goal.baseline or goal.is_deadline, goal)
+
+    def test_a_message_and_an_ask_have_limits_on_their_instructions(self):
+        measured = counts.counts_in("ping-pong: 150.0 instructions\nask: 550.1 instructions\n")
+        measured = {name: [count] for name, count in measured.items()}
+        self.assertEqual([judge(goal, measured)["verdict"] for goal in goals.instructions()],
+                         ["met", "missed", "not measured"])
+
+    def test_no_program_may_take_a_fifth_longer_on_two_workers(self):
+        for goal in goals.scaling():
+            self.assertEqual(judge(goal, {goal.bench: [121], goal.over: [100]})["verdict"],
+                             "missed")
+        goal = goal_of(goals.scaling, "counting/workers:2")
+        self.assertEqual(judge(goal, {goal.bench: [120], goal.over: [100]})["verdict"], "met")
+
+    def test_http_must_be_ten_times_tuned_restate_and_three_times_postgres(self):
+        goal = goal_of(goals.web, "http/job")
+        for restate, postgres, verdict in ((100, 30, "met"), (99, 30, "missed"),
+                                           (100, 29, "missed"), (None, 30, "not measured")):
+            rivals = {"restate_tuned": restate and {"http/job": [restate]},
+                      "node_postgres": {"http/job": [postgres]}}
+            self.assertEqual(judge(goal, {"http/job": [10]}, rivals)["verdict"], verdict)
+
+    def test_the_stored_results_have_each_baseline(self):
+        stored = json.loads((ROOT / "bench/results.json").read_text())
+        baselines = {goal.baseline for goal in goals.all_goals() if goal.baseline}
+        self.assertLess(baselines, {each["name"] for each in stored["figures"]})
+
+    def test_the_stored_results_are_compared_with_the_present_goals(self):
+        printed = subprocess.run([sys.executable, ROOT / "bench/run", "--stored"], check=True,
+                                 capture_output=True, text=True).stdout
+        self.assertRegex(printed, r"\nstop +<= 2x ping_pong +[\d.]+ ns .* [\d.]+x +(met|missed)")
+        self.assertNotRegex(printed, r"<= [\d,.]+ ns")
+        for table in (goals.SERVICE, goals.REPLICATED, goals.DATA, goals.AGED_SERVICE):
+            self.assertIn(table, printed)
+
+
+class FakeStore(stores.Store):
+    """Acknowledges 50 deposits in a load that has a duration."""
+
+    warm_up_rounds = 30
+
+    def __init__(self, counts_retries=False, lost=0):
+        self.counts_retries, self.lost = counts_retries, lost
+        self.servers, self.keys = servers.Servers(pathlib.Path()), []
+
+    def send(self, *plan):
+        load = stores.Load(*plan)
+        count = 50 if load.count == stores.UNLIMITED else load.count
+        self.keys += range(load.first_key, load.first_key + count)
+        return {"acknowledged": count, "failed": 0, "elapsed": 100, "p50": 3, "p99": 4}
+
+    def stored(self, load):
+        return len(self.keys if self.counts_retries else set(self.keys)) - self.lost
+
+    def memory_bytes(self):
+        return 5
+
+
+class Web(unittest.TestCase):
+    def test_each_figure_has_a_row(self):
+        measured = web.figures_of(FakeStore(), 1, 10)
+        self.assertEqual(list(measured), [goal.bench for goal in goals.web()])
+        self.assertEqual(list(measured.values()), [2, 3, 4, 3, 5])
+
+    def test_the_warm_up_continues_until_the_store_has_its_deposits(self):
+        store = FakeStore()
+        web.figures_of(store, 1, 10)
+        self.assertEqual(len(set(store.keys)), 30 * 10 + 2 * 50)
+
+    def test_a_retry_that_counts_twice_and_a_lost_deposit_fail_the_run(self):
+        for store in (FakeStore(counts_retries=True), FakeStore(lost=1)):
+            with self.assertRaisesRegex(RuntimeError, "sum of the balances"):
+                web.figures_of(store, 1, 10)
+
+    def test_restate_is_measured_only_with_its_packages_a_recent_node_and_no_network(self):
+        with tempfile.TemporaryDirectory() as name, contextlib.redirect_stderr(io.StringIO()):
+            folder = pathlib.Path(name)
+
+            def install(path, version):
+                (folder / path).parent.mkdir(parents=True, exist_ok=True)
+                (folder / path).write_text(f"#!/bin/sh\necho {version}\n")
+                (folder / path).chmod(0o755)
+
+            def rivals(no_rivals=False, is_isolated=True):
+                options = argparse.Namespace(npm=folder, node=folder / "node", build=folder,
+                                             no_rivals=no_rivals)
+                with unittest.mock.patch("support.isolation.is_isolated", lambda: is_isolated):
+                    return web.installed_rivals(options).versions
+
+            install("node", "v22.1.0")
+            install("node_modules/@restatedev/restate-server-linux-x64/bin/restate-server", "1.8.1")
+            self.assertEqual(rivals(), {})
+            (folder / "node_modules/@restatedev/restate-sdk").mkdir()
+            self.assertEqual(rivals(), {"restate": "1.8.1", "restate_tuned": "1.8.1"})
+            self.assertEqual(rivals(no_rivals=True), {})
+            self.assertEqual(rivals(is_isolated=False), {})
+            install("node", "v20.1.0")
+            self.assertEqual(rivals(), {})
+
+
+class Counts(unittest.TestCase):
+    def test_the_instructions_of_a_callee_count_once(self):
+        profile = callgrind.Profile()
+        profile.read(["fn=main", "1 10", "cfn=malloc", "calls=3 5", "+1 60", "* 2", "",
+                      "fn=malloc", "5 60", "totals: 72"])
+        self.assertEqual(profile.instructions, {"main": 12, "malloc": 60})
+        self.assertEqual(profile.calls, {"malloc": 3})
 
 
 class Lines(unittest.TestCase):
@@ -165,7 +300,7 @@ class Plot(unittest.TestCase):
         stored = json.loads((ROOT / "bench/results.json").read_text())
         by_name = {each["name"]: each["values"] for each in stored["figures"]}
         rated = [goal for goal in goals.beside_rivals() if goal.rates]
-        for row in goals.judged(rated, by_name, stored["rivals"], statistics.median):
+        for row in verdicts.judged(rated, by_name, stored["rivals"], statistics.median):
             self.assertEqual(set(row["rivals"]), set(row["rates"]), row["what"])
 
 

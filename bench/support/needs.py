@@ -6,7 +6,7 @@ import re
 import shutil
 from collections.abc import Iterator
 
-from support import aged, data, failures, increments, ledger, names, overload, service
+from support import aged, counts, data, failures, increments, ledger, names, overload, service, web
 
 
 @dataclasses.dataclass(frozen=True)
@@ -27,6 +27,7 @@ LEDGER = Need(targets=(ledger.PROGRAM,), packages=("libutf8proc-dev",),
 RIVALS = Need(rivals=("bench/rivals/rival_caf", "bench/rivals/rival_sobjectizer",
                       "bench/rivals/rivals.beam"))
 OF_PROGRAMS = {"persist_postgres": POSTGRES, "attacks": Need(packages=("openssl",))}
+OF_TOOLS = {"valgrind": "valgrind", "perf": "linux-perf"}
 OF_SCENARIOS = {  # by the name of their test
     "three_processes": (TESTS, ADMIN_NODES),
     "half_open": (TESTS, NAMESPACES, Need(targets=("tests/half_open",))),
@@ -81,6 +82,16 @@ def of_suite(suite: str, options: argparse.Namespace) -> Iterator[Need]:
     if suite == "goals":
         yield from of_suite("micro", options)
         yield from of_suite("savina", options)
+        yield from of_suite("counts", options)
+    elif suite == "counts":
+        for part in (counts.PARTS[name] for name in counts.selected(options)):
+            yield program(part.program)
+            yield Need(packages=(OF_TOOLS[part.tool],))
+    elif suite == "http":
+        if web.is_selected(options.filter):
+            yield from (program("http_node"), program("store_client"))
+            yield POSTGRES if web.has_module(options, "pg") else Need()
+            yield Need(packages=("iproute2",) if web.needs_isolation(options) else ())
     elif suite in ("micro", "savina", "cluster"):
         for name in names.programs(suite, options.filter):
             yield program(name)

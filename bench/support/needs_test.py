@@ -10,6 +10,7 @@ import importlib
 import pathlib
 import subprocess
 import sys
+import tempfile
 import unittest
 
 sys.dont_write_bytecode = True
@@ -58,6 +59,20 @@ class Selection(unittest.TestCase):
                 arguments += " --no-rivals"
                 self.assertEqual(needed("target", arguments), {f"bench/bench_{program}"})
                 self.assertEqual(needed("package", arguments), {"libbenchmark-dev"} | packages)
+
+    def test_http_needs_postgres_only_with_its_driver_for_node(self) -> None:
+        self.assertEqual(needed("target", "http"),
+                         {"bench/bench_http_node", "bench/bench_store_client"})
+        self.assertEqual(needed("package", "http"), {"libbenchmark-dev"})
+        with tempfile.TemporaryDirectory() as folder:
+            pathlib.Path(folder, "node_modules/pg").mkdir(parents=True)
+            self.assertLess(POSTGRES, needed("package", f"http --npm {folder}"))
+
+    def test_counts_need_only_the_tools_of_their_parts(self) -> None:
+        for arguments, tools in (("counts", {"valgrind", "linux-perf"}),
+                                 ("counts --filter actors", {"valgrind"})):
+            self.assertEqual(needed("package", arguments), {"libbenchmark-dev"} | tools)
+        self.assertIn("bench/bench_instructions", needed("target", "goals"))
 
     def test_failures_install_postgres_only_for_five_hosts(self) -> None:
         self.assertEqual(needed("package", "failures --filter ledger"), {"libutf8proc-dev"})
