@@ -588,6 +588,7 @@ if libpq.found() and postgres_tools.found()
       'persistence/postgres/layout.cpp',
       'persistence/postgres/lookups.cpp',
       'persistence/postgres/position_reader.cpp',
+      'persistence/postgres/prepared_statements.cpp',
       'persistence/postgres/server_limits.cpp',
       'persistence/postgres/session.cpp',
       'persistence/postgres/session_poolers.cpp',

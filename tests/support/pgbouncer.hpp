@@ -19,13 +19,17 @@ namespace support::pg {
 
 class pgbouncer {
  public:
-  /// @param mode  "transaction" or "session".
-  pgbouncer(const postgres_server& server, const std::string& mode) {
+  /// A program in `PATH` takes precedence over Debian's.
+  ///
+  /// @param mode        "transaction" or "session".
+  /// @param more_lines  Of the section `pgbouncer`.
+  pgbouncer(const postgres_server& server, const std::string& mode,
+            const std::string& more_lines = {}) {
     std::string settings =
         "[databases]\n* = host=" + server.host() +
         "\n[pgbouncer]\nauth_type = trust\ndefault_pool_size = 3\npool_mode = " + mode +
         "\nlisten_port = 5432\nunix_socket_dir = " + folder_.file("") +
-        "\nauth_file = " + folder_.file("users") + '\n';
+        "\nauth_file = " + folder_.file("users") + '\n' + more_lines;
     if (::getuid() == 0) {  // it does not run as root
       settings += "user = postgres\n";
       std::filesystem::permissions(folder_.file(""), std::filesystem::perms::all);
@@ -35,8 +39,8 @@ class pgbouncer {
     folder_.put(folder_.file("users"), "\"casty\" \"\"\n\"teller\" \"\"\n");
     process_ = ::fork();
     if (process_ == 0) {
-      ::execl("/usr/sbin/pgbouncer", "pgbouncer", "-q", path.c_str(), nullptr);
       ::execlp("pgbouncer", "pgbouncer", "-q", path.c_str(), nullptr);
+      ::execl("/usr/sbin/pgbouncer", "pgbouncer", "-q", path.c_str(), nullptr);
       std::_Exit(127);
     }
     await([&] {

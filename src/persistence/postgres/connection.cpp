@@ -145,7 +145,9 @@ connection::connection(const std::string& conninfo, wait_limit limit, wanted_hos
     fail();
   }
   libpq().PQsetNoticeReceiver(handle_.get(), take_notice, this);
-  can_check_client_ = ask(watch_client_sql, parameters().add(announced_pid())).truth(0, 0);
+  const rows watched = ask(watch_client_sql, parameters().add(announced_pid()));
+  can_check_client_ = watched.truth(0, 0);
+  is_direct_ = watched.truth(0, 1);
 }
 
 // After a cancellation, the server reports a successful commit with only a warning. libpq also

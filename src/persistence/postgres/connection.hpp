@@ -97,6 +97,8 @@ class connection {
   [[nodiscard]] bool is_closed();
   /// The process that the server has named at the start. A pooler invents one.
   [[nodiscard]] std::int64_t announced_pid() const noexcept;
+  /// True if the announced process has served the first transaction, so no pooler is in between.
+  [[nodiscard]] bool is_direct() const noexcept { return is_direct_; }
 
   /// Sends statements as one message, and returns their results. The server begins when it has the
   /// whole message, and runs it as one transaction. It commits without the client, as long as the
@@ -128,6 +130,7 @@ class connection {
   wait_limit limit_;
   connection_handle handle_;
   bool can_check_client_ = false;
+  bool is_direct_ = false;
   bool has_failed_ = false;
   bool has_timed_out_ = false;
   bool is_dismissed_ = false;     // the server has sent the reason for which it closes

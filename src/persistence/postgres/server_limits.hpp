@@ -31,10 +31,11 @@ enum class work_length : std::uint8_t {
 
 /// Lets the server notice a lost machine after 30 s, unless the session belongs to a pooler. $1 is
 /// the announced process. The first column is true if the server can notice a closed connection
-/// during a statement; some other systems than Linux refuse that setting.
+/// during a statement; some other systems than Linux refuse that setting. The second column is true
+/// without a pooler.
 inline constexpr const char* watch_client_sql =
     "SELECT current_setting('client_connection_check_interval', true) IS NOT NULL AND "
-    "version() LIKE '%linux%', CASE WHEN pg_backend_pid() = $1 THEN "
+    "version() LIKE '%linux%', pg_backend_pid() = $1, CASE WHEN pg_backend_pid() = $1 THEN "
     "set_config('tcp_keepalives_idle', '15', false) || "
     "set_config('tcp_keepalives_interval', '5', false) || "
     "set_config('tcp_keepalives_count', '3', false) || "

@@ -79,6 +79,7 @@ void session::connect() {
   ++generation_;
   server_.reset();
   server_ = connect_to_best(conninfo_, limit_);
+  prepared_ = prepared_statements(server_->is_direct());
   if (options_.exclusive) {
     lock_.take(*server_, conninfo_, limit_);
   }
@@ -152,8 +153,8 @@ void session::lose(const error& failed) {
 }
 
 void session::use(const std::function<void()>& work) {
-  for (;;) {
-    const bool is_new = need_connection();
+  for (bool is_new = false;;) {
+    is_new = need_connection() || is_new;
     try {
       end_lost_write();
       work();
@@ -162,6 +163,9 @@ void session::use(const std::function<void()>& work) {
     } catch (const failure& failed) {
       ++generation_;  // behind a pooler, the server may change without a new connection
       const auto* const refused = dynamic_cast<const refusal*>(&failed);
+      if (refused != nullptr && prepared_.disable_after(*refused)) {
+        continue;
+      }
       if (server_->is_good() && (refused == nullptr || !refused->has_state(read_only_state))) {
         throw;
       }
@@ -192,6 +196,12 @@ std::string session::is_current_write() const {
              ? "true"
              : "NOT EXISTS (SELECT FROM casty.writers WHERE name = " + fence_ + " AND epoch > " +
                    std::to_string(write_epoch_) + ')';
+}
+
+std::string session::sql_of(const repeated_statement& repeated) {
+  return prepared_.sql_of(repeated, [this](std::string sql) {
+    (void)execute_write(std::move(sql), work_length::brief);
+  });
 }
 
 // A page consists of the next rows of an index. For a table that was not analyzed yet, the server
@@ -242,10 +252,14 @@ std::vector<rows> session::append(const std::string& statements, bool is_exclusi
   } else {
     columns = std::string(stored_layout) + ", " + std::string(lock_appends);
   }
+  // Otherwise the server plans the loop of `casty.append_timed` again for each small group.
+  columns += ", set_config('plan_cache_mode', 'force_generic_plan', true)";
   is_writer_ = true;
+  const std::string begin =
+      std::string(set_isolation) + sql_of({"lock", select_write_settings(columns)});
   std::vector<rows> results;
   try {
-    results = execute_write(begin_write(columns) + statements, length);
+    results = execute_write(begin + statements, length);
   } catch (const refusal&) {
     throw;
   } catch (...) {

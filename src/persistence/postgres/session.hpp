@@ -16,6 +16,7 @@
 #include "casty/persistence/postgres_journal.hpp"
 #include "persistence/postgres/exclusive_lock.hpp"
 #include "persistence/postgres/layout.hpp"
+#include "persistence/postgres/prepared_statements.hpp"
 
 namespace casty::postgres {
 
@@ -30,7 +31,8 @@ class session {
   session(std::string conninfo, const postgres_options& options, bool shares_new);
 
   /// Calls `work`, which uses the functions below. If a connection of earlier work turns out to be
-  /// lost or read-only, it calls `work` once more, with a new one.
+  /// lost or read-only, it calls `work` once more, with a new one. It also repeats `work` without
+  /// prepared statements, if the server refuses one of them.
   void use(const std::function<void()>& work);
   /// True if the last attempt to reach the server has failed.
   [[nodiscard]] bool is_down() const noexcept { return server_ == nullptr && pause_.count() != 0; }
@@ -44,6 +46,8 @@ class session {
   [[nodiscard]] std::int64_t write_epoch() const noexcept { return write_epoch_; }
   /// The condition under which an append of the current write epoch may take effect.
   [[nodiscard]] std::string is_current_write() const;
+  /// The SQL that runs the statement on the present connection. It may first prepare the statement.
+  [[nodiscard]] std::string sql_of(const repeated_statement& repeated);
 
   /// Each of these runs one transaction, and returns the results of `statements`.
   [[nodiscard]] std::vector<rows> read(std::vector<statement> statements);
@@ -78,6 +82,7 @@ class session {
   exclusive_lock lock_;
 
   std::unique_ptr<connection> server_;
+  prepared_statements prepared_;  // of `server_`
   std::uint64_t generation_ = 0;
   layout layout_ = layout::none;
   bool has_append_functions_ = false;

@@ -19,17 +19,21 @@ void append_hex(std::string& to, byte_view bytes) {
 
 }  // namespace
 
-// - The statements after a lock must see what its former holder has committed.
+// The statements after a lock must see what its former holder has committed.
+std::string begin_write(std::string_view columns) {
+  return std::string(set_isolation) + select_write_settings(columns) + ';';
+}
+
 // - A reply means that events are on the disk, also if a reload turns `synchronous_commit` off.
 // - Only a warning shows that the wait for a synchronous standby was canceled.
 // - The session keeps the plans of functions and foreign keys, while a small table grows. So they
 //   must use indexes. A scan without an alternative then looks costly enough to be compiled.
-std::string begin_write(std::string_view columns) {
-  return "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SELECT set_config('synchronous_commit', "
+std::string select_write_settings(std::string_view columns) {
+  return "SELECT set_config('synchronous_commit', "
          "replace(current_setting('synchronous_commit'), 'off', 'on'), true), "
          "set_config('client_min_messages', 'warning', true), "
          "set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true)" +
-         std::string(columns.empty() ? "" : ", ") + std::string(columns) + ';';
+         std::string(columns.empty() ? "" : ", ") + std::string(columns);
 }
 
 // Between dollar signs, a backslash does not depend on `standard_conforming_strings`.
@@ -51,8 +55,10 @@ void array_text::add(byte_view bytes) {
 
 void array_text::add(std::string_view bytes) { add(std::as_bytes(std::span(bytes))); }
 
+std::string array_text::untyped_literal() const { return "$${" + elements_ + "}$$"; }
+
 std::string array_text::literal(std::string_view type) const {
-  return "$${" + elements_ + "}$$::" + std::string(type) + "[]";
+  return untyped_literal() + "::" + std::string(type) + "[]";
 }
 
 }  // namespace casty::postgres

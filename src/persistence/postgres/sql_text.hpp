@@ -20,6 +20,10 @@ inline constexpr std::string_view share_appends = "pg_advisory_xact_lock_shared(
 [[nodiscard]] std::string begin_write(std::string_view columns = {});
 inline constexpr int first_own_column = 4;
 
+/// The two statements of `begin_write`. Only the second can be prepared; it has no semicolon.
+inline constexpr std::string_view set_isolation = "SET TRANSACTION ISOLATION LEVEL READ COMMITTED;";
+[[nodiscard]] std::string select_write_settings(std::string_view columns);
+
 [[nodiscard]] std::string literal_of(std::string_view bytes);
 
 /// Builds the literal of an array.
@@ -30,6 +34,7 @@ class array_text {
   void add(std::string_view bytes);
 
   [[nodiscard]] bool empty() const noexcept { return elements_.empty(); }
+  [[nodiscard]] std::string untyped_literal() const;
   /// @param type  Of the elements.
   [[nodiscard]] std::string literal(std::string_view type) const;
 

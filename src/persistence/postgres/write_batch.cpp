@@ -73,7 +73,7 @@ class write_round {
   }
 
   // Each result has one text: the digits of the appends, or an empty one.
-  [[nodiscard]] std::string statements(const session& database) const {
+  [[nodiscard]] std::string statements(session& database) const {
     std::string sql = appends_ == 0 ? std::string() : append_statement(database);
     if (!saved_names_.empty()) {
       sql +=
@@ -109,15 +109,33 @@ class write_round {
   }
 
   // The server keeps the plans of a function, so a call is the faster way.
-  [[nodiscard]] std::string append_statement(const session& database) const {
+  [[nodiscard]] std::string append_statement(session& database) const {
     if (!database.has_append_functions() && database.known_layout() != layout::exclusive_appends) {
       return own_append(database);
     }
     const std::string untimed = database.has_append_functions() ? "append_locked" : "append";
     const std::string function = database.has_times() ? "append_timed" : untimed;
-    const std::string times = database.has_times() ? ',' + times_.literal("bigint") : "";
-    return "SELECT array_to_string(casty." + function + '(' + append_arrays() + ',' +
-           event_arrays() + times + "), '') WHERE " + database.is_current_write() + ';';
+    repeated_statement call{
+        .label = "append",
+        .before_arguments = "SELECT array_to_string(casty." + function + '(',
+        .after_arguments = "), '') WHERE " + database.is_current_write(),
+    };
+    const auto add_argument = [&call](const array_text& values, std::string_view type) {
+      call.arguments.push_back({values.untyped_literal(), type});
+    };
+    add_argument(writers_, "bytea[]");
+    add_argument(epochs_, "bigint[]");
+    add_argument(names_, "bytea[]");
+    add_argument(previous_, "bigint[]");
+    add_argument(counts_, "bigint[]");
+    add_argument(places_, "integer[]");
+    add_argument(sequences_, "bigint[]");
+    add_argument(event_types_, "integer[]");
+    add_argument(payloads_, "bytea[]");
+    if (database.has_times()) {
+      add_argument(times_, "bigint[]");
+    }
+    return database.sql_of(call);
   }
 
   // The same as `casty.append_locked`. `casty.append` takes the exclusive lock, and layout 1 lacks

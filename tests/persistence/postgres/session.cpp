@@ -83,6 +83,8 @@ TEST_CASE("persistence/postgres/session: a write that has timed out never follow
                       .persist("a", 0, entry(1))
                       .failed());
     blocking_journal journal = journal_at(db.conninfo, {.timeout = casty::duration::seconds(2)});
+    // Otherwise the write below would end with the timeout of its PREPARE, and never be sent.
+    (void)when_available([&] { return journal.persist("b", 0, entry(1)); });
     REQUIRE(when_available([&] { return journal.load("a", 0); }).last == 1);
     const pid_t former = db.admin.journal_pid();
     {
