@@ -66,7 +66,7 @@ struct page_scrubber::methods : sqlite3_io_methods {
     if (region.empty()) {
       return page.data();
     }
-    std::ranges::copy(page, buffer.begin());
+    std::memcpy(buffer.data(), page.data(), page.size());  // g++ 12 compiles ranges::copy to a loop
     std::memset(buffer.data() + (region.data() - page.data()), 0, region.size());
     return buffer.data();
   }
