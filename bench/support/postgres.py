@@ -3,12 +3,11 @@
 import contextlib
 import os
 import pathlib
-import re
 import shutil
 import subprocess
 import tempfile
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, NamedTuple
 
 from support.servers import HOST, free_addresses, port_of
 from support.stores import UNLIMITED, Load, Store
@@ -24,6 +23,9 @@ WITH account AS (UPDATE accounts SET balance = balance + 1 WHERE id = :id RETURN
 INSERT INTO deposits SELECT id, balance, :request, repeat('x', {load.padding}) FROM account
 RETURNING sequence;
 """
+# Each run of pgbench opens new connections, while those of casty stay open. Their server processes
+# first fill their caches and map the shared buffers, so the start of a run does not count.
+WARM_UP_SECONDS = 2
 
 
 def postgres_programs(build: pathlib.Path) -> pathlib.Path | None:
@@ -90,6 +92,18 @@ def postgres_server(build: pathlib.Path, scratch: pathlib.Path,
                 server.run("pg_ctl", "-D", name, "-w", "-m", "immediate", "stop")
 
 
+class Reply(NamedTuple):
+    """A line of pgbench's log, in nanoseconds."""
+
+    latency: int
+    arrival: int
+
+    @staticmethod
+    def of(line: str) -> "Reply":
+        _client, _number, latency_us, _script, seconds, microseconds = line.split()[:6]
+        return Reply(int(latency_us) * 1000, int(seconds) * 10**9 + int(microseconds) * 1000)
+
+
 class PlainSql(Store):
     """A deposit is one prepared statement of pgbench, with a connection for each one in flight."""
 
@@ -102,15 +116,22 @@ class PlainSql(Store):
         (folder / "deposit.sql").write_text(DEPOSIT.format(load=load))
         # pgbench takes only whole seconds.
         is_timed = load.count == UNLIMITED and load.seconds >= 1
-        length = ("-T", round(load.seconds)) if is_timed else ("-t", 20)
-        printed = self.server.run(
+        seconds = round(load.seconds)
+        length = ("-T", WARM_UP_SECONDS + seconds) if is_timed else ("-t", 20)
+        self.server.run(
             "pgbench", "-n", "-M", "prepared", "-f", "deposit.sql", "-c", load.in_flight, *length,
             *(("-R", load.rate) if load.rate else ()), "-l", self.server.uri)
         [log] = folder.glob("pgbench_log*")
-        times = sorted(int(line.split()[2]) * 1000 for line in log.read_text().splitlines())
+        replies = [Reply.of(line) for line in log.read_text().splitlines()]
         log.unlink()
-        rate = float(re.findall(r"tps = ([\d.]+)", printed)[0])
-        return {"acknowledged": len(times), "failed": 0, "elapsed": len(times) / rate * 1e9,
+        start = min(each.arrival - each.latency for each in replies)
+        end = max(each.arrival for each in replies)
+        if is_timed:
+            start = max(start, end - seconds * 10**9)
+        times = sorted(each.latency for each in replies if each.arrival >= start)
+        # The check of the sum needs all deposits, so they get the rate of the measured ones.
+        return {"acknowledged": len(replies), "failed": 0,
+                "elapsed": (end - start) * len(replies) / len(times),
                 "p50": times[(len(times) - 1) // 2], "p99": times[(len(times) - 1) * 99 // 100]}
 
     def stored(self, load: Load) -> int:
