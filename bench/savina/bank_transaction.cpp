@@ -107,7 +107,7 @@ casty::behavior<Teller> teller() {
 
 void bank_transaction(benchmark::State& state) {
   const std::int64_t accounts = bench::size(1'000, 20);
-  const std::int64_t transactions = bench::size(50'000, 100);
+  const std::int64_t transactions = bench::length(50'000, 100);
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto root = system.spawn(teller());
     const std::int64_t balance =

@@ -115,7 +115,7 @@ casty::behavior<Mall> mall() {
 
 void chameneos(benchmark::State& state) {
   const std::int64_t creatures = bench::size(100, 10);
-  const std::int64_t meetings = bench::size(200'000, 200);
+  const std::int64_t meetings = bench::length(200'000, 200);
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto place = system.spawn(mall());
     const std::int64_t met =

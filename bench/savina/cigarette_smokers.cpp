@@ -99,7 +99,7 @@ casty::behavior<Arbiter> arbiter() {
 
 void cigarette_smokers(benchmark::State& state) {
   const std::int64_t smokers = bench::size(200, 5);
-  const std::int64_t rounds = bench::size(20'000, 50);
+  const std::int64_t rounds = bench::length(20'000, 50);
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto root = system.spawn(arbiter());
     const std::int64_t smoked =

@@ -40,7 +40,7 @@ casty::behavior<Produce> producer(casty::actor_ref<Counter> to) {
 }
 
 void counting(benchmark::State& state) {
-  const std::int64_t count = bench::size(1'000'000, 1'000);
+  const std::int64_t count = bench::length(1'000'000, 1'000);
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto from = system.spawn(producer(system.spawn(counter())));
     bench::require(system.ask<Produce>(from, count).within(bench::timeout_max).get() == count,

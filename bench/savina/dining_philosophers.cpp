@@ -103,7 +103,7 @@ casty::behavior<Arbitrator> arbitrator() {
 
 void dining_philosophers(benchmark::State& state) {
   const std::int64_t seats = bench::size(20, 5);
-  const std::int64_t rounds = bench::size(10'000, 20);
+  const std::int64_t rounds = bench::length(10'000, 20);
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto table = system.spawn(arbitrator());
     const std::int64_t meals = system.ask<Start>(table, static_cast<std::size_t>(seats), rounds)

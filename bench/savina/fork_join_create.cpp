@@ -57,7 +57,7 @@ casty::behavior<Forker> forker() {
 }
 
 void fork_join_create(benchmark::State& state) {
-  const std::int64_t actors = bench::size(40'000, 100);
+  const std::int64_t actors = bench::length(40'000, 100);
   const double expected = static_cast<double>(actors) * std::sin(37.2) * std::sin(37.2);
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto root = system.spawn(forker());

@@ -193,7 +193,7 @@ casty::behavior<Master> master() {
 
 void over_relaxation(benchmark::State& state) {
   const setting options{static_cast<int>(bench::size(100, 8)),
-                        static_cast<int>(bench::size(20, 4))};
+                        static_cast<int>(bench::length(20, 4))};
   const std::vector<double> expected = sequential(options);
   bench::measure_whole(state, [&](casty::actor_system& system) {
     const auto root = system.spawn(master());

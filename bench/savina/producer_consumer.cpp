@@ -165,7 +165,8 @@ casty::behavior<Manager> manager() {
 }
 
 void producer_consumer(benchmark::State& state) {
-  const setting options = bench::is_tiny() ? setting{4, 4, 2, 20} : setting{40, 40, 10, 1'000};
+  const std::int64_t items = bench::length(1'000, 20);
+  const setting options = bench::is_tiny() ? setting{4, 4, 2, items} : setting{40, 40, 10, items};
   bench::measure_whole(state, [=](casty::actor_system& system) {
     const auto root = system.spawn(manager());
     const std::int64_t consumed = system.ask<Start>(root, options).within(bench::timeout_max).get();

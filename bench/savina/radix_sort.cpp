@@ -100,7 +100,7 @@ casty::behavior<Produce> producer() {
 }
 
 void radix_sort(benchmark::State& state) {
-  const std::int64_t count = bench::size(50'000, 200);
+  const std::int64_t count = bench::length(50'000, 200);
   const int bits = 60;
   std::uint64_t expected = 0;
   std::mt19937_64 random(1);

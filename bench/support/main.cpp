@@ -1,5 +1,6 @@
 // The main function of all benchmarks. Prints the compiler and the hardware, and repeats the
-// measurements. `--tiny` selects small sizes, and `--aged` an aged process.
+// measurements. `--tiny` selects small sizes, `--long` longer programs, and `--aged` an aged
+// process.
 #include <cstdio>
 #include <cstdlib>
 #include <string>
@@ -7,10 +8,12 @@
 
 #include "support/ageing.hpp"
 #include "support/meter.hpp"
+#include "support/whole.hpp"
 
 namespace {
 
 bool tiny = false;
+bool long_programs = false;
 
 const char* build() {
 #ifdef __OPTIMIZE__
@@ -37,6 +40,7 @@ const char* compiler() {
 namespace bench {
 
 bool is_tiny() noexcept { return tiny; }
+bool is_long() noexcept { return long_programs; }
 
 }  // namespace bench
 
@@ -46,6 +50,7 @@ int main(int count, char** given) {
   bool aged = false;
   for (int each = 1; each < count; ++each) {
     tiny = tiny || std::string(given[each]) == "--tiny";
+    long_programs = long_programs || std::string(given[each]) == "--long";
     aged = aged || std::string(given[each]) == "--aged";
   }
   if (tiny) {
@@ -57,7 +62,8 @@ int main(int count, char** given) {
     arguments.emplace_back("--benchmark_display_aggregates_only=true");
   }
   for (int each = 1; each < count; ++each) {
-    if (const std::string word = given[each]; word != "--tiny" && word != "--aged") {
+    if (const std::string word = given[each];
+        word != "--tiny" && word != "--long" && word != "--aged") {
       arguments.emplace_back(given[each]);
     }
   }

@@ -13,6 +13,15 @@ namespace bench {
   return is_tiny() ? tiny : measured;
 }
 
+/// True with `--long`.
+[[nodiscard]] bool is_long() noexcept;
+
+/// Like `size`, for the number of steps of a short program. `--long` makes it ten times as large,
+/// which separates the cost of a start from the cost of each message.
+[[nodiscard]] inline std::int64_t length(std::int64_t measured, std::int64_t tiny) noexcept {
+  return size(is_long() ? 10 * measured : measured, tiny);
+}
+
 /// System options with the number of workers from the argument of the benchmark.
 [[nodiscard]] inline casty::system_options with_workers(const benchmark::State& state) {
   return {.name = "bench",
