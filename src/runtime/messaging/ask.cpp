@@ -34,7 +34,8 @@ void end_pipe_by_timeout(worker& worker, ask_state* block) noexcept {
   worker.enqueue(actor, mapper->holder);
 }
 
-void schedule_resume(worker& worker, cell* actor, std::coroutine_handle<> handle) noexcept {
+[[gnu::always_inline]] inline void schedule_resume(worker& worker, cell* actor,
+                                                   std::coroutine_handle<> handle) noexcept {
   actor->rare->resume.push(handle);
   actor->flags |= resumable;
   worker.schedule(actor);
@@ -174,6 +175,68 @@ void abandon_ask(ask_state* block) noexcept {
   }
 }
 
+// All cases of `deliver_reply`. Not inlined: the common case needs no stack frame.
+[[gnu::noinline]] void deliver_reply_slowly(worker& worker, ask_state* block) noexcept {
+  cell* actor = block->head.actor;
+  const ask_phase phase = block->phase;
+  if (phase >= ask_phase::expired) [[unlikely]] {
+    if (phase == ask_phase::gathered) {
+      deliver_part(block);
+      return;
+    }
+    reply_to_dead_letters(block);
+    destroy_reply(block);
+    if (phase == ask_phase::expired) {
+      // The asker still holds the block, and releases it later.
+      block->failure = errc::timeout;
+      block->phase = ask_phase::ready;
+    } else {
+      release_holder(block);
+    }
+    return;
+  }
+  cancel_timeout(block);
+  block->phase = ask_phase::ready;
+  if (phase == ask_phase::awaited && is_asker_alive(block)) {
+    schedule_resume(worker, actor, std::coroutine_handle<>::from_address(block->waiting));
+  } else if (phase == ask_phase::piped) {
+    worker.enqueue(actor, &block->head);
+  }
+}
+
+[[gnu::always_inline]] inline void send_to_asker(ask_state* block) noexcept {
+  if (__atomic_load_n(&block->head.actor->owner, __ATOMIC_ACQUIRE) == current_inbox) [[likely]] {
+    deliver_reply(*current_worker, block);
+  } else {
+    post_to_other_worker(&block->head);
+  }
+}
+
+// All cases of `send_reply`. Not inlined: the common case needs no stack frame.
+[[gnu::noinline]] void send_reply_slowly(ask_state* block) noexcept {
+  if (__atomic_load_n(&block->holders, __ATOMIC_RELAXED) > holder_bits::holders) {
+    if (!pass_gates(block)) {
+      return;
+    }
+  }
+  if (block->of_thread) {
+    complete_future(block);
+    if (was_last_reference(block)) {
+      release_holder(block);
+    }
+    return;
+  }
+  // The block needs a holder while the reply is on its way. The references share one holder. The
+  // last reference hands this holder over to the reply. An earlier reference adds another holder.
+  if (__atomic_load_n(&block->ref_count, __ATOMIC_ACQUIRE) != 1) {
+    add_holder(block);
+    if (__atomic_fetch_sub(&block->ref_count, 1, __ATOMIC_ACQ_REL) == 1) {
+      release_holder(block);
+    }
+  }
+  send_to_asker(block);
+}
+
 }  // namespace
 
 void forget_awaited(const ask_state* block) noexcept {
@@ -262,31 +325,18 @@ void pipe_reply(ask_state* block, pipe* mapper) noexcept {
 }
 
 void deliver_reply(worker& worker, ask_state* block) noexcept {
-  cell* actor = block->head.actor;
-  const ask_phase phase = block->phase;
-  if (phase >= ask_phase::expired) [[unlikely]] {
-    if (phase == ask_phase::gathered) {
-      deliver_part(block);
-      return;
-    }
-    reply_to_dead_letters(block);
-    destroy_reply(block);
-    if (phase == ask_phase::expired) {
-      // The asker still holds the block, and releases it later.
-      block->failure = errc::timeout;
-      block->phase = ask_phase::ready;
-    } else {
-      release_holder(block);
-    }
+  cell* const actor = block->head.actor;
+  if (block->phase != ask_phase::awaited || !block->has_timeout || block->home != worker.inbox ||
+      block == worker.stats.timed_ask || !is_asker_alive(block) || actor->rare->resume.size() != 0)
+      [[unlikely]] {
+    deliver_reply_slowly(worker, block);
     return;
   }
-  cancel_timeout(block);
+  // The phase is written last, because a compiler reloads all other fields after a store of a byte.
+  schedule_resume(worker, actor, std::coroutine_handle<>::from_address(block->waiting));
+  timer_wheel::withdraw(block->timer);
+  block->has_timeout = false;
   block->phase = ask_phase::ready;
-  if (phase == ask_phase::awaited && is_asker_alive(block)) [[likely]] {
-    schedule_resume(worker, actor, std::coroutine_handle<>::from_address(block->waiting));
-  } else if (phase == ask_phase::piped) {
-    worker.enqueue(actor, &block->head);
-  }
 }
 
 void expire_ask(worker& worker, ask_state* block) noexcept {
@@ -350,30 +400,11 @@ void send_awaited(ask_state* block) noexcept {
 
 void send_reply(ask_state* block, errc failure) noexcept {
   block->failure = failure;
-  if (__atomic_load_n(&block->holders, __ATOMIC_RELAXED) > holder_bits::holders) [[unlikely]] {
-    if (!pass_gates(block)) {
-      return;
-    }
-  }
-  if (block->of_thread) [[unlikely]] {
-    complete_future(block);
-    if (was_last_reference(block)) {
-      release_holder(block);
-    }
-    return;
-  }
-  // The block needs a holder while the reply is on its way. The references share one holder. The
-  // last reference hands this holder over to the reply. An earlier reference adds another holder.
-  if (__atomic_load_n(&block->ref_count, __ATOMIC_ACQUIRE) != 1) [[unlikely]] {
-    add_holder(block);
-    if (__atomic_fetch_sub(&block->ref_count, 1, __ATOMIC_ACQ_REL) == 1) {
-      release_holder(block);
-    }
-  }
-  if (__atomic_load_n(&block->head.actor->owner, __ATOMIC_ACQUIRE) == current_inbox) [[likely]] {
-    deliver_reply(*current_worker, block);
+  if (__atomic_load_n(&block->holders, __ATOMIC_RELAXED) > holder_bits::holders ||
+      block->of_thread || __atomic_load_n(&block->ref_count, __ATOMIC_ACQUIRE) != 1) [[unlikely]] {
+    send_reply_slowly(block);
   } else {
-    post_to_other_worker(&block->head);
+    send_to_asker(block);
   }
 }
 

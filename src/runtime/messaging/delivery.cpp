@@ -42,7 +42,7 @@ void post_to_released_cell(envelope* message) noexcept {
 }
 
 // The sample that records the sends of the current turn, or null.
-[[nodiscard]] traffic_sample* sample_of_turn() noexcept {
+[[nodiscard, gnu::always_inline]] inline traffic_sample* sample_of_turn() noexcept {
   const worker* const sender = current_worker;
   const bool is_sampled = sender != nullptr && sender->traffic != nullptr &&
                           sender->running != nullptr && !sender->traffic->is_full();
@@ -107,6 +107,16 @@ void post_to_released_cell(envelope* message) noexcept {
   }
   receiver.deliver(last);
   return next;
+}
+
+[[gnu::always_inline]] inline void put_in_mailbox(worker& receiver, cell* actor,
+                                                  envelope* message) noexcept {
+  CASTY_ASSERT(load(actor->owner) == receiver.inbox || (actor->flags & unadopted) != 0,
+               "only the worker of an actor fills its mailbox, also while the actor migrates");
+  actor->mail.push(message);
+  if ((actor->flags & busy) == 0) {
+    receiver.append_runnable(actor);
+  }
 }
 
 constinit std::mutex inboxes_mutex;
@@ -196,12 +206,7 @@ void worker::drain_inbox() noexcept {
   } else if ((actor->flags & watchful) != 0) [[unlikely]] {
     deliver_where_bounded(actor, message);
   } else {
-    CASTY_ASSERT(load(actor->owner) == inbox || (actor->flags & unadopted) != 0,
-                 "only the worker of an actor fills its mailbox, also while the actor migrates");
-    actor->mail.push(message);
-    if ((actor->flags & busy) == 0) {
-      append_runnable(actor);
-    }
+    put_in_mailbox(*this, actor, message);
   }
 }
 
@@ -270,13 +275,28 @@ void post(envelope* message) noexcept {
   }
 }
 
+// All cases of `post_message`. It has the same parameters, so the common case moves no register.
+[[gnu::noinline]] static void post_message_slowly(cell* actor, std::uint32_t generation,
+                                                  envelope* message) noexcept {
+  if (__atomic_load_n(&actor->owner, __ATOMIC_ACQUIRE) == direct_inbox) {
+    current_worker->deliver_message(actor, generation, message);
+  } else if (direct_inbox == current_inbox && !current_trace.is_active()) {
+    post_to_other_worker(message);
+  } else {
+    post_slowly(message);
+  }
+}
+
 void post_message(cell* actor, std::uint32_t generation, envelope* message) noexcept {
   worker_inbox* to = __atomic_load_n(&actor->owner, __ATOMIC_ACQUIRE);
-  if (to != direct_inbox) [[unlikely]] {
-    post_slowly(message);
-  } else {
-    current_worker->deliver_message(actor, generation, message);
+  if (to != direct_inbox || load(actor->generation) != generation || (actor->flags & watchful) != 0)
+      [[unlikely]] {
+    post_message_slowly(actor, generation, message);
+    return;
   }
+  worker& receiver = *to->owner;
+  ++receiver.arrived;
+  put_in_mailbox(receiver, actor, message);
 }
 
 void post_reply(cell* actor, std::uint32_t generation, envelope* message) noexcept {
