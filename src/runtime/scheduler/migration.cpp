@@ -32,6 +32,7 @@
 #include "runtime/actor/timers.hpp"
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
+#include "runtime/scheduler/placement_plan.hpp"
 #include "runtime/scheduler/worker_pool.hpp"
 
 namespace casty::detail {
@@ -76,6 +77,16 @@ class long_round_series {
 };
 
 constinit thread_local long_round_series own_long_rounds;
+constinit thread_local std::uint64_t own_counted_messages = 0;
+
+// Whether any half of the runnable actors is worth a migration, whoever their partners are. A turn
+// is also long if it passes on a stream of short messages, and so is a round with a long inbox.
+// These messages could all become crossings, so placement.hpp decides about their actors.
+[[nodiscard]] bool is_heavy(std::int64_t round_ns, unsigned turns,
+                            std::uint64_t messages) noexcept {
+  return round_ns >= worthwhile_turn_ns * turns &&
+         round_ns >= split_crossing_ns * static_cast<std::int64_t>(messages);
+}
 
 [[nodiscard]] bool has_group_strategy(const rare_data& rare) noexcept {
   for (const interceptor* each = rare.interceptors; each != nullptr; each = each->outer) {
@@ -144,6 +155,8 @@ void worker::balance_load(std::int64_t spent, unsigned turns) noexcept {
   if (has_requested_work_ && (shutting_down || !runnable_.empty())) {
     withdraw_request();
   }
+  const std::uint64_t messages = arrived + exchanged.sent;
+  const std::uint64_t new_messages = messages - std::exchange(own_counted_messages, messages);
   if (turns == 0) {
     return;
   }
@@ -152,7 +165,7 @@ void worker::balance_load(std::int64_t spent, unsigned turns) noexcept {
   } else if (spent < short_round_ns) {
     turns_a_round_ = std::min(turns_a_round_ * 2, turns_a_round_max);
   }
-  heavy_rounds_ = spent < worthwhile_turn_ns * turns ? 0 : heavy_rounds_ + 1;
+  heavy_rounds_ = is_heavy(spent, turns, new_messages) ? heavy_rounds_ + 1 : 0;
   const bool is_unfair =
       spent > unfair_round_ns && last_interrupted_ != nullptr &&
       (own_long_rounds.add(last_interrupted_, spent) || is_runnable(last_interrupted_));

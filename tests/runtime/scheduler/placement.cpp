@@ -36,6 +36,11 @@ struct Ball {
 };
 struct Player : casty::protocol<Ball> {};
 
+bool is_on_own_worker(const casty::actor_ref<Player>& player) {
+  return casty::detail::load(casty::detail::ref_access::get(player).actor->owner) ==
+         casty::detail::current_inbox;
+}
+
 // Pairs that play until the system ends.
 class Match {
  public:
@@ -93,6 +98,7 @@ class Match {
   std::atomic<std::int64_t> message_ns = 20;
   std::atomic<unsigned> moves = 0;
   std::atomic<unsigned> out_of_order = 0;
+  std::atomic<unsigned> crossings = 0;  // balls whose sender is on another worker
 
  private:
   struct Counts {
@@ -109,6 +115,9 @@ class Match {
           if (const unsigned before = places[at]; before != own_worker() + 1) {
             places[at] = own_worker() + 1;
             moves += before == 0 ? 0 : 1;
+          }
+          if (!is_on_own_worker(ball.from)) {
+            ++crossings;
           }
           if (ball.number != 0 && ball.number != ++counts.received) {
             ++out_of_order;
@@ -153,6 +162,15 @@ TEST_CASE("runtime/scheduler/placement: independent pairs spread over all worker
   CHECK(match.plays_until([&] {
     return match.are_pairs_together() && match.uses(0) && match.uses(1) && match.uses(2);
   }));
+}
+
+TEST_CASE("runtime/scheduler/placement: long turns of short messages do not separate partners") {
+  Match match(2, 4);
+  match.start_as_children(200);
+
+  REQUIRE(match.plays_until([&] { return match.uses(0) && match.uses(1); }));
+
+  CHECK(match.crossings == 0);
 }
 
 TEST_CASE("runtime/scheduler/placement: messages keep their order while the load changes") {
