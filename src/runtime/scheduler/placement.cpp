@@ -119,6 +119,12 @@ bool placement::wants_join() noexcept {
   const std::int64_t elapsed = worker_->now - std::exchange(counted_at_, worker_->now);
   const std::uint64_t handled =
       worker_->handled - std::exchange(counted_handled_, worker_->handled);
+  const std::uint64_t busy_ns = worker_->stats.busy_ns;
+  const auto own_ns = static_cast<std::int64_t>(busy_ns - std::exchange(counted_busy_ns_, busy_ns));
+  // The first worker sends actors only to a worker with twice its work: see `spare_times`.
+  if (worker_->number == 0 && 2 * own_ns > elapsed) {
+    return false;
+  }
   if (elapsed > static_cast<std::int64_t>(crossings) * crossing_gap_ns_max) {
     joins_.failures = 0;
     return false;

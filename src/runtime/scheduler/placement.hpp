@@ -70,6 +70,7 @@ class placement {
   attempts joins_;
   std::uint64_t counted_crossings_ = 0;
   std::uint64_t counted_handled_ = 0;
+  std::uint64_t counted_busy_ns_ = 0;
   std::int64_t counted_at_ = 0;
 
   attempts splits_;
