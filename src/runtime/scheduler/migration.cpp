@@ -85,7 +85,7 @@ constinit thread_local std::uint64_t own_counted_messages = 0;
 [[nodiscard]] bool is_heavy(std::int64_t round_ns, unsigned turns,
                             std::uint64_t messages) noexcept {
   return round_ns >= worthwhile_turn_ns * turns &&
-         round_ns >= split_crossing_ns * static_cast<std::int64_t>(messages);
+         round_ns >= crossing_ns * static_cast<std::int64_t>(messages);
 }
 
 [[nodiscard]] bool has_group_strategy(const rare_data& rare) noexcept {
