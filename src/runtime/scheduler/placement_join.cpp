@@ -11,10 +11,10 @@ namespace casty::detail {
 namespace {
 
 // A group with more work for each crossing gains too little, even on a worker that has time.
-constexpr std::int64_t chatty_work_ns_max = 500;
-// Longer turns compute, or handle a stream, whose crossings are cheap. Idle workers take actors
-// with twice this time: see migration.cpp.
-constexpr std::int64_t chatty_turn_ns_max = 1'000;
+constexpr std::int64_t chatty_work_ns_max = 2'000;
+// The time that a crossing costs both workers together, if its turn has many: see
+// `bench_across_stream`.
+constexpr std::int64_t streamed_crossing_ns = 75;
 // The time that it takes to wake a parked worker.
 constexpr std::int64_t wake_up_ns = 2'500;
 
@@ -30,6 +30,11 @@ struct actor_group {
   // Envelopes do not name their senders. So arrivals count in the proportions of the sends.
   [[nodiscard]] std::int64_t saved_crossings() const noexcept {
     return (sent == 0 ? arrivals : partner.messages * (sent + arrivals) / sent) - left_behind;
+  }
+  // One arrival and one send of each turn have the full cost. Further ones belong to a stream.
+  [[nodiscard]] std::int64_t saved_ns() const noexcept {
+    const std::int64_t single = std::min(saved_crossings(), 2 * turns);
+    return (2 * crossing_ns * single) + (streamed_crossing_ns * (saved_crossings() - single));
   }
 };
 
@@ -111,10 +116,9 @@ join_plan plan_join(const traffic_graph& graph,
     const unsigned worker = group.partner.worker;
     const std::int64_t crossings = group.saved_crossings();
     const std::int64_t time_ns = group.time_ns - (group.partner.wake_ups * wake_up_ns);
-    const std::int64_t load_ns = std::max<std::int64_t>(time_ns - (2 * crossing_ns * crossings), 0);
+    const std::int64_t load_ns = std::max<std::int64_t>(time_ns - group.saved_ns(), 0);
     group.leaves = graph.nodes[root].may_leave && crossings > 0 && takes_actors(worker) &&
                    time_ns <= chatty_work_ns_max * crossings &&
-                   time_ns <= chatty_turn_ns_max * group.turns &&
                    added_ns[worker] + load_ns <= spare_ns[worker];
     if (group.leaves) {
       added_ns[worker] += load_ns;

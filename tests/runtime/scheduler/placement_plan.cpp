@@ -67,6 +67,15 @@ TEST_CASE("runtime/scheduler/placement_plan: actors join as far as the other wor
   CHECK(plan_join(graph, spare_list{1'000'000'000}, 0).nodes == node_list{0, 1, 2});
 }
 
+TEST_CASE("runtime/scheduler/placement_plan: only a cheap stream joins its busy sender") {
+  traffic_graph graph;
+  for (const std::int64_t message_ns : {30, 250}) {
+    graph.nodes.push_back({.time_ns = 1000 * message_ns, .turns = 4, .arrivals = 1000});
+  }
+
+  CHECK(plan_join(graph, spare_list{0}, 0).nodes == node_list{0});
+}
+
 TEST_CASE("runtime/scheduler/placement_plan: a join chooses the worker with the most partners") {
   traffic_graph graph;
   for (const unsigned worker : {0U, 2U, 2U, 7U}) {
