@@ -35,7 +35,7 @@ class Project(unittest.TestCase):
 
     def compiled_units(self):
         planned = run("ninja", "-C", self.build, "-n")
-        return sorted(re.findall(r"(?:Compiling|Building) .*?([a-z]+)\.cc\.o$", planned, re.M))
+        return sorted(re.findall(r"(?:Compiling|Building) .*?([a-z][a-z_]*)\.cc\.o$", planned, re.M))
 
     def old_compiler(self):
         script = self.folder / "old"
