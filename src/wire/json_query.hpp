@@ -16,6 +16,7 @@ using query_parameter = std::pair<std::string, std::string>;
 
 /// The value of an optional, or otherwise the type itself.
 [[nodiscard]] const form& without_optional(const form& type) noexcept;
+const form& without_optional(const form&& temporary) = delete;
 /// True if the JSON of the type, or of the optional's value, is a string, a number or a boolean.
 [[nodiscard]] bool is_scalar(const form& type) noexcept;
 
