@@ -35,7 +35,8 @@ class Project(unittest.TestCase):
 
     def compiled_units(self):
         planned = run("ninja", "-C", self.build, "-n")
-        return sorted(re.findall(r"(?:Compiling|Building) .*?([a-z][a-z_]*)\.cc\.o$", planned, re.M))
+        unit = r"(?:Compiling|Building) .*?([a-z][a-z_]*)\.cc\.o$"
+        return sorted(re.findall(unit, planned, re.M))
 
     def old_compiler(self):
         script = self.folder / "old"
