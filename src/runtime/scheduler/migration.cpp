@@ -79,7 +79,7 @@ class long_round_series {
 constinit thread_local long_round_series own_long_rounds;
 constinit thread_local std::uint64_t own_counted_messages = 0;
 
-// Whether any half of the runnable actors is worth a migration, whoever their partners are. A turn
+// Whether any half of the runnable actors is worth a migration, regardless of partners. A turn
 // is also long if it passes on a stream of short messages, and so is a round with a long inbox.
 // These messages could all become crossings, so placement.hpp decides about their actors.
 [[nodiscard]] bool is_heavy(std::int64_t round_ns, unsigned turns,
