@@ -23,9 +23,11 @@ bool carries_key(const shard_header& header) noexcept { return header.older > he
 
 // Journals contain these hashes, so they never change.
 std::array<std::uint64_t, 2> first_of_sha256(byte_view bytes) {
-  static const EVP_MD* const algorithm = EVP_sha256();
+  // With `EVP_sha256()`, OpenSSL would look up the implementation under a lock for each hash.
+  static const EVP_MD* const algorithm = EVP_MD_fetch(nullptr, "SHA256", nullptr);
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest = {};
-  if (EVP_Digest(bytes.data(), bytes.size(), digest.data(), nullptr, algorithm, nullptr) != 1) {
+  if (algorithm == nullptr ||
+      EVP_Digest(bytes.data(), bytes.size(), digest.data(), nullptr, algorithm, nullptr) != 1) {
     throw error(errc::unavailable, "OpenSSL cannot calculate SHA-256");
   }
   wire::byte_reader reader(std::as_bytes(std::span(digest)));
