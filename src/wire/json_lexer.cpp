@@ -19,6 +19,18 @@ void append_character(std::string& to, unsigned code) {
   }
 }
 
+// Counts the leading bytes of a string's content that stand for themselves, and need no decoding.
+std::size_t length_of_plain_ascii(std::string_view text) noexcept {
+  std::size_t length = 0;
+  for (const char letter : text) {
+    if (letter < ' ' || letter > '~' || letter == '"' || letter == '\\') {
+      break;
+    }
+    ++length;
+  }
+  return length;
+}
+
 // Explains the usual mistakes of people and of JSON libraries.
 std::string hint_for(std::string_view json, std::string_view found, std::string_view wanted) {
   const std::size_t previous =
@@ -82,6 +94,11 @@ std::string json_lexer::text(std::string_view wanted) {
   expect("\"", wanted);
   std::string made;
   while (!take_at_once("\"")) {
+    if (const std::size_t plain = length_of_plain_ascii(left_); plain != 0) {
+      made.append(left_.substr(0, plain));
+      left_.remove_prefix(plain);
+      continue;
+    }
     const auto next =
         left_.empty() ? casty::detail::character() : casty::detail::first_character(left_);
     require(next.length != 0 && next.code >= ' ',

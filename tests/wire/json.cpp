@@ -172,6 +172,11 @@ TEST_CASE("wire/json: a file as people save it gives the same value") {
         std::chrono::sys_seconds(1s));
 }
 
+TEST_CASE("wire/json: each kind of character is checked, also after plain letters") {
+  CHECK(from_json<std::string>("\"a ~\x7Fyäz\\ny\\\"z\"") == "a ~\x7Fyäz\ny\"z");
+  check_refused<std::string>({"\"ab\x1F\"", "\"ab\xFF\"", R"("ab\")", R"("ab)"});
+}
+
 TEST_CASE("wire/json: a mistake is named with its place") {
   CHECK(mistake_in<std::vector<Line>>(R"([{"item":"","count":1},{"item":"","count":65536}])") ==
         "/1/count: expected a whole number from 0 to 65535");
