@@ -78,14 +78,32 @@ class long_round_series {
 
 constinit thread_local long_round_series own_long_rounds;
 constinit thread_local std::uint64_t own_counted_messages = 0;
+constinit thread_local unsigned own_rounds_until_count = 0;
+
+// Counting the run queue takes long, so it happens only for an idle worker, and after a pause if
+// the queue was short.
+[[nodiscard]] bool is_too_crowded_for_samples(const worker& busy) noexcept {
+  if (pool_of(busy.system).workers_wanting_work.load(std::memory_order_relaxed) == 0) {
+    return false;
+  }
+  if (own_rounds_until_count != 0) {
+    --own_rounds_until_count;
+    return false;
+  }
+  const bool is_crowded = busy.runnable().count(sampled_runnable_max + 1) > sampled_runnable_max;
+  own_rounds_until_count = is_crowded ? 0 : rounds_without;
+  return is_crowded;
+}
 
 // Whether any half of the runnable actors is worth a migration, regardless of partners. A turn
 // is also long if it passes on a stream of short messages, and so is a round with a long inbox.
-// These messages could all become crossings, so placement.hpp decides about their actors.
-[[nodiscard]] bool is_heavy(std::int64_t round_ns, unsigned turns,
+// These messages could all become crossings, so placement.hpp decides about their actors, unless
+// these are too many for it.
+[[nodiscard]] bool is_heavy(const worker& busy, std::int64_t round_ns, unsigned turns,
                             std::uint64_t messages) noexcept {
   return round_ns >= worthwhile_turn_ns * turns &&
-         round_ns >= crossing_ns * static_cast<std::int64_t>(messages);
+         (round_ns >= crossing_ns * static_cast<std::int64_t>(messages) ||
+          is_too_crowded_for_samples(busy));
 }
 
 [[nodiscard]] bool has_group_strategy(const rare_data& rare) noexcept {
@@ -165,7 +183,7 @@ void worker::balance_load(std::int64_t spent, unsigned turns) noexcept {
   } else if (spent < short_round_ns) {
     turns_a_round_ = std::min(turns_a_round_ * 2, turns_a_round_max);
   }
-  heavy_rounds_ = is_heavy(spent, turns, new_messages) ? heavy_rounds_ + 1 : 0;
+  heavy_rounds_ = is_heavy(*this, spent, turns, new_messages) ? heavy_rounds_ + 1 : 0;
   const bool is_unfair =
       spent > unfair_round_ns && last_interrupted_ != nullptr &&
       (own_long_rounds.add(last_interrupted_, spent) || is_runnable(last_interrupted_));

@@ -31,7 +31,6 @@ constexpr std::int64_t busy_per_runnable_ns = 30'000;
 // The size of a first sample. It grows with the runnable actors, and each failure doubles it.
 constexpr std::size_t join_entries_per_actor = 8;
 constexpr std::size_t split_entries_per_actor = 64;
-constexpr unsigned sampled_runnable_max = 4096;  // with more, a sample would show too little
 constexpr std::size_t sample_entries_max = 65'536;
 constexpr std::size_t first_sample_entries = 1024;
 constexpr std::int64_t first_sample_ns = 20'000;

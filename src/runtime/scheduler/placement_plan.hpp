@@ -17,6 +17,8 @@ inline constexpr std::int64_t crossing_ns = 150;
 /// The work that must move to an idle worker for each new crossing. It is more than the two
 /// `crossing_ns` below which actors join their partners, so that they do not return.
 inline constexpr std::int64_t split_crossing_ns = 400;
+/// With more runnable actors on a worker, a sample would show too little for a split.
+inline constexpr unsigned sampled_runnable_max = 4096;
 
 struct join_plan {
   unsigned worker = 0;

@@ -173,6 +173,14 @@ TEST_CASE("runtime/scheduler/placement: long turns of short messages do not sepa
   CHECK(match.crossings == 0);
 }
 
+TEST_CASE("runtime/scheduler/placement: a crowd that is too large for samples still spreads") {
+  Match match(2, 5000);
+  match.message_ns = 100;
+  match.start_as_children(30);
+
+  CHECK(match.plays_until([&] { return match.uses(0) && match.uses(1); }));
+}
+
 TEST_CASE("runtime/scheduler/placement: messages keep their order while the load changes") {
   Match match(4, 8);
   match.start(match.system(), 5);
