@@ -309,6 +309,7 @@ if is_variable('casty_cluster_dep')
 endif
 
 test('bench goals', python, args: files('support/goals_test.py'), suite: 'bench')
+test('bench interruption', python, args: files('support/interruption_test.py'), suite: 'bench')
 needs_test = [files('support/needs_test.py'), meson.project_build_root()]
 test('bench needs', python, args: [needs_test, 'Selection'], suite: 'bench', timeout: 120)
 test('bench names', python, args: [needs_test, 'Programs'], depends: bench_executables, suite: 'bench')

@@ -37,7 +37,7 @@ OVERLOAD = "2 and 10 times the capacity for 60 s"
 SERVICE = "The job, beside other stores; the factors state how much faster casty is"
 SERVICE_COSTS = "Costs of the job"
 SERVICE_COUNTS = "Counts for one command of the job, over its four processes"
-WEB = "The job through HTTP; the factors state how much more time or memory a rival needs"
+WEB = "The job through HTTP; the factors state how many times faster or smaller casty is"
 AGED_SERVICE = "A service with a long history, and slow reads"
 AGED_PHASES = {  # in the order in which they run
     "check": "daily check",

@@ -43,7 +43,7 @@ class Server:
     def __init__(self, programs: pathlib.Path | None, folder: pathlib.Path) -> None:
         self.programs, self.folder = programs, folder
         self.user = "postgres" if os.getuid() == 0 else None  # PostgreSQL does not run as root
-        self.running: list[str] = []
+        self.started: list[str] = []
         self.uri = ""
 
     def run(self, program: str, *arguments: object) -> str:
@@ -58,10 +58,10 @@ class Server:
 
     def serve(self, name: str) -> str:
         [address] = free_addresses(1)
+        self.started.append(name)  # also if a signal interrupts the wait for it
         self.run("pg_ctl", "-D", name, "-w", "-l", f"{name}.log", "-o",
                  f"-p {port_of(address)} -c listen_addresses={HOST} -c unix_socket_directories=",
                  "start")
-        self.running.append(name)
         return f"postgresql://casty@{address}/postgres"
 
     def start(self, standbys: int) -> None:
@@ -78,6 +78,11 @@ class Server:
             self.query("SELECT pg_reload_conf()")
         os.sync()
 
+    def stop(self) -> None:
+        for name in self.started:
+            if (self.folder / name / "postmaster.pid").exists():
+                self.run("pg_ctl", "-D", name, "-w", "-m", "immediate", "stop")
+
 
 @contextlib.contextmanager
 def postgres_server(build: pathlib.Path, scratch: pathlib.Path,
@@ -88,8 +93,7 @@ def postgres_server(build: pathlib.Path, scratch: pathlib.Path,
             server.start(standbys)
             yield server
         finally:
-            for name in server.running:
-                server.run("pg_ctl", "-D", name, "-w", "-m", "immediate", "stop")
+            server.stop()
 
 
 class Reply(NamedTuple):
