@@ -163,10 +163,14 @@ void session::use(const std::function<void()>& work) {
     } catch (const failure& failed) {
       ++generation_;  // behind a pooler, the server may change without a new connection
       const auto* const refused = dynamic_cast<const refusal*>(&failed);
-      if (refused != nullptr && prepared_.disable_after(*refused)) {
+      const bool has_lost_statements = refused != nullptr && prepared_.disable_after(*refused);
+      // A session that has lost its statements may have lost the lock of `exclusive`, too.
+      if (has_lost_statements && !options_.exclusive) {
         continue;
       }
-      if (server_->is_good() && (refused == nullptr || !refused->has_state(read_only_state))) {
+      const bool needs_new_session =
+          has_lost_statements || (refused != nullptr && refused->has_state(read_only_state));
+      if (server_->is_good() && !needs_new_session) {
         throw;
       }
       if (is_new || server_->has_timed_out()) {
