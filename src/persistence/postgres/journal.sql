@@ -133,8 +133,9 @@ CREATE OR REPLACE FUNCTION casty.append_timed(
       IF asked.is_replaced THEN
         results := results || 2;
       ELSE
+        -- The + 0 keeps the planner from preferring an index that an operator has added on last.
         UPDATE casty.entities SET last = last + asked.added
-          WHERE name = asked.name AND last = asked.after RETURNING id INTO found_id;
+          WHERE name = asked.name AND last + 0 = asked.after RETURNING id INTO found_id;
         IF found_id IS NULL AND asked.after = 0 THEN
           INSERT INTO casty.entities(name, last) VALUES(asked.name, asked.added)
             ON CONFLICT DO NOTHING RETURNING id INTO found_id;

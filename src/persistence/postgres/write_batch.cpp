@@ -140,6 +140,7 @@ class write_round {
 
   // The same as `casty.append_locked`. `casty.append` takes the exclusive lock, and layout 1 lacks
   // it.
+  // journal.sql explains the `+ 0`.
   [[nodiscard]] std::string own_append(const session& database) const {
     const char* const is_admitted =
         database.known_layout() == layout::without_writers
@@ -151,7 +152,7 @@ class write_round {
            "admitted AS (SELECT * FROM asked WHERE " +
            database.is_current_write() + is_admitted +
            "), continued AS (UPDATE casty.entities SET last = last + added FROM admitted "
-           "WHERE entities.name = admitted.name AND last = previous RETURNING id, place), "
+           "WHERE entities.name = admitted.name AND last + 0 = previous RETURNING id, place), "
            "created AS (INSERT INTO casty.entities(name, last) SELECT name, added FROM admitted "
            "WHERE previous = 0 AND place NOT IN (SELECT place FROM continued) ORDER BY place "
            "ON CONFLICT DO NOTHING RETURNING id, name), "

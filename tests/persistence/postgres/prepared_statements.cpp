@@ -20,7 +20,8 @@ using namespace support::pg;
 /// The write path of a journal, whose session a test can inspect and change.
 class appender {
  public:
-  explicit appender(const std::string& conninfo) : session_(conninfo, {}, true) {}
+  explicit appender(const std::string& conninfo, const casty::postgres_options& options = {})
+      : session_(conninfo, options, true) {}
 
   /// Appends the entity's next events in one transaction, with one statement for each event.
   /// Returns whether all are stored.
@@ -118,6 +119,25 @@ TEST_CASE("persistence/postgres/prepared_statements: a write is stored once if t
   CHECK(journal.prepared_count() == "0");
 }
 
+TEST_CASE("persistence/postgres/prepared_statements: no write follows the loss of `exclusive`") {
+  database db;
+  const casty::postgres_options alone{.exclusive = true, .timeout = casty::duration::seconds(2)};
+  appender journal(db.conninfo, alone);
+  REQUIRE(journal.append("a"));
+  journal.run("DEALLOCATE ALL; SELECT pg_advisory_unlock_all()");
+
+  SUBCASE("the journal takes the lock again") {
+    CHECK(journal.append("a"));
+    CHECK_THROWS_AS(appender(db.conninfo, alone), casty::postgres::failure);
+    CHECK(stored_sequences(db) == "1 2");
+  }
+  SUBCASE("another journal has taken it") {
+    const appender other(db.conninfo, alone);
+    CHECK_THROWS_AS((void)journal.append("a"), casty::postgres::failure);
+    CHECK(stored_sequences(db) == "1");
+  }
+}
+
 TEST_CASE("persistence/postgres/prepared_statements: a foreign statement of its name is not run") {
   database db;
   appender journal(db.conninfo);
@@ -188,6 +208,8 @@ TEST_CASE("persistence/postgres/prepared_statements: a lasting refusal is repeat
 TEST_CASE("persistence/postgres/prepared_statements: plans for empty tables suit large ones") {
   database db;
   appender journal(db.conninfo);
+  SUBCASE("with the indexes of the journal") {}
+  SUBCASE("with an operator's index") { db.admin.run("CREATE INDEX ON casty.entities(last)"); }
   db.admin.run(
       "ALTER TABLE casty.entities SET (autovacuum_enabled = off);"
       "ALTER TABLE casty.writers SET (autovacuum_enabled = off); ANALYZE");
