@@ -4,6 +4,7 @@ A figure is a dictionary with `suite`, `name`, `unit`, and `values`, one per rep
 in ns. Each counter of a benchmark is a separate figure, `NAME/COUNTER`.
 """
 
+import concurrent.futures
 import json
 import os
 import pathlib
@@ -230,26 +231,36 @@ def flags_of(build):
 MISTAKES_THAT_SAY_MORE = re.compile(r"^// (?:errors|lines): ", re.MULTILINE)
 
 
+def diagnostics_of(commands: list[list[str]]) -> list[str]:
+    """Nothing is timed here, so the compilers use all cores."""
+    plain = {**os.environ, "LC_ALL": "C"}
+
+    def diagnostics(command: list[str]) -> str:
+        return subprocess.run(command, capture_output=True, text=True, env=plain).stderr
+
+    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        return list(pool.map(diagnostics, commands))
+
+
 def of_mistakes(options):
     """The maximum numbers of errors and of lines for a mistake, over all programs that must not
     compile. Programs that declare a higher number in a comment are excluded."""
-    say("compilers: mistakes")
     sources = sorted((ROOT / "tests/compile_fail").glob("*/*.cpp"))
     sources = [each for each in sources if not MISTAKES_THAT_SAY_MORE.search(each.read_text())]
     figures = []
     flags = list(flags_of(options.build))
-    plain = {**os.environ, "LC_ALL": "C"}
     for kind, compiler in (("g++", "g++"), ("clang", "clang++-19")):
         if shutil.which(compiler) is None:
             continue
-        errors, lines = [], []
-        for source in sources[:2] if options.tiny else sources:
-            command = [compiler, "-std=c++20", *flags, "-fsyntax-only", str(source)]
-            output = subprocess.run(command, capture_output=True, text=True, env=plain).stderr
-            errors.append(len(re.findall(r"^\S.*?:\d+:\d+: error:", output, re.MULTILINE)))
-            lines.append(len(output.splitlines()))
+        commands = [[compiler, "-std=c++20", *flags, "-fsyntax-only", str(source)]
+                    for source in (sources[:2] if options.tiny else sources)]
+        say(f"compilers: {len(commands)} mistakes with {kind}")
+        outputs = diagnostics_of(commands)
+        errors = [len(re.findall(r"^\S.*?:\d+:\d+: error:", each, re.MULTILINE))
+                  for each in outputs]
+        lines = [len(each.splitlines()) for each in outputs]
         if max(errors) == 0:
-            raise Failed(f"{compiler} has found none of the mistakes\n{output}")
+            raise Failed(f"{compiler} has found none of the mistakes\n{outputs[-1]}")
         for what, all_values in (("errors of a mistake", errors), ("lines of a mistake", lines)):
             figure = {"suite": "build", "name": f"{kind}: {what}", "unit": ""}
             figures.append({**figure, "values": [max(all_values)]})
