@@ -28,11 +28,12 @@ sys.exit(interruption.run_interruptibly(main))
 
 
 class Interruption(unittest.TestCase):
-    def check_cleanup(self, number):
+    def check_cleanup(self, number: int) -> None:
         with tempfile.TemporaryDirectory() as scratch, subprocess.Popen(
                 [sys.executable, "-B", "-c", RUN_WITH_SERVER, scratch], cwd=BENCH, text=True,
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                 preexec_fn=lambda: signal.signal(number, signal.SIG_DFL)) as run:
+            assert run.stdout
             server = int(run.stdout.readline())
             run.send_signal(number)
             self.assertEqual(run.stdout.readline(), "stopping\n")
@@ -45,7 +46,7 @@ class Interruption(unittest.TestCase):
             self.assertEqual(os.listdir(scratch), [])
             self.assertRaises(ProcessLookupError, os.kill, server, 0)
 
-    def test_a_signal_stops_the_servers_and_a_second_one_does_not_prevent_that(self):
+    def test_a_signal_stops_the_servers_and_a_second_one_does_not_prevent_that(self) -> None:
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
             with self.subTest(number.name):
                 self.check_cleanup(number)
