@@ -80,8 +80,8 @@ constinit thread_local long_round_series own_long_rounds;
 constinit thread_local std::uint64_t own_counted_messages = 0;
 constinit thread_local unsigned own_rounds_until_count = 0;
 
-// Counting the run queue takes long, so it happens only for an idle worker, and after a pause if
-// the queue was short.
+// Counting the run queue is slow. So a busy worker counts only while another one wants work, and
+// skips some rounds after it has found a short queue.
 [[nodiscard]] bool is_too_crowded_for_samples(const worker& busy) noexcept {
   if (pool_of(busy.system).workers_wanting_work.load(std::memory_order_relaxed) == 0) {
     return false;
@@ -98,7 +98,7 @@ constinit thread_local unsigned own_rounds_until_count = 0;
 // Whether any half of the runnable actors is worth a migration, regardless of partners. A turn
 // is also long if it passes on a stream of short messages, and so is a round with a long inbox.
 // These messages could all become crossings, so placement.hpp decides about their actors, unless
-// these are too many for it.
+// there are too many runnable actors for its samples.
 [[nodiscard]] bool is_heavy(const worker& busy, std::int64_t round_ns, unsigned turns,
                             std::uint64_t messages) noexcept {
   return round_ns >= worthwhile_turn_ns * turns &&
