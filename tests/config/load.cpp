@@ -152,6 +152,9 @@ TEST_CASE("config/load: the reference has every key, each with its default") {
   CHECK(made.log == plain.log);
   CHECK(made.cluster == plain.cluster);
   CHECK(made.actors.empty());
+  // These defaults differ between hosted types, the older form and distributed data.
+  CHECK_FALSE(made.defaults.replication.replicas.has_value());
+  CHECK_FALSE(made.defaults.sharding.num_shards.has_value());
   CHECK(made.defaults.dispatcher == casty::dispatcher::shared);
   CHECK(casty::mailbox_of(made.defaults) == casty::mailbox{});
   const auto strategy = casty::strategy_of(made.defaults);
