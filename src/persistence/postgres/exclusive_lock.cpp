@@ -1,10 +1,14 @@
 #include "persistence/postgres/exclusive_lock.hpp"
 
 #include <algorithm>
+#include <string_view>
 
 namespace casty::postgres {
 
 namespace {
+
+constexpr std::string_view lost_lock_text =
+    "the session has lost the lock of postgres_options.exclusive; connect without a proxy";
 
 [[nodiscard]] std::int64_t serving_pid(connection& server) {
   return server.ask("SELECT pg_backend_pid()").number(0, 0);
@@ -59,6 +63,21 @@ void exclusive_lock::take(connection& server, const std::string& conninfo,
     throw failure(errc::unavailable, "this or another process has the journal in the schema casty",
                   false);
   }
+}
+
+// Reading `pg_locks` would briefly block all locking in the server. So the expression releases the
+// lock, which shows whether the session held it, and takes it again. Meanwhile, the transaction's
+// lock of the same number keeps other sessions out. Plain SQL cannot raise an error, but the cast
+// fails with one that quotes the text.
+std::string exclusive_lock::check_expression() {
+  return "(CASE WHEN CASE WHEN NOT pg_try_advisory_xact_lock(7161121870144) THEN false "
+         "WHEN pg_advisory_unlock(7161121870144) THEN pg_try_advisory_lock(7161121870144) END "
+         "THEN 'true' ELSE '" +
+         std::string(lost_lock_text) + "' END)::boolean";
+}
+
+bool exclusive_lock::is_lost(const refusal& refused) noexcept {
+  return std::string_view(refused.what()).find(lost_lock_text) != std::string_view::npos;
 }
 
 // The server may not have noticed that a connection was lost. Its process then keeps the lock of

@@ -18,6 +18,12 @@ class exclusive_lock {
   /// @throws  `failure`; with bad_argument behind a pooler that changes sessions.
   void take(connection& server, const std::string& conninfo, const wait_limit& limit);
 
+  /// An expression that fails its transaction unless the session holds the lock. A proxy can
+  /// discard or change a session without closing the connection.
+  [[nodiscard]] static std::string check_expression();
+  /// Whether `check_expression` has caused the refusal.
+  [[nodiscard]] static bool is_lost(const refusal& refused) noexcept;
+
  private:
   // A server process that has served this journal. Process numbers are used again, start times are
   // not.

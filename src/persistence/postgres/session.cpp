@@ -163,13 +163,11 @@ void session::use(const std::function<void()>& work) {
     } catch (const failure& failed) {
       ++generation_;  // behind a pooler, the server may change without a new connection
       const auto* const refused = dynamic_cast<const refusal*>(&failed);
-      const bool has_lost_statements = refused != nullptr && prepared_.disable_after(*refused);
-      // A session that has lost its statements may have lost the lock of `exclusive`, too.
-      if (has_lost_statements && !options_.exclusive) {
+      if (refused != nullptr && prepared_.disable_after(*refused)) {
         continue;
       }
-      const bool needs_new_session =
-          has_lost_statements || (refused != nullptr && refused->has_state(read_only_state));
+      const bool needs_new_session = refused != nullptr && (refused->has_state(read_only_state) ||
+                                                            exclusive_lock::is_lost(*refused));
       if (server_->is_good() && !needs_new_session) {
         throw;
       }
@@ -222,7 +220,8 @@ std::vector<rows> session::read(std::vector<statement> statements) {
 
 std::vector<rows> session::write(const std::string& statements) {
   is_writer_ = true;
-  return without_first(execute_write(begin_write() + statements, work_length::brief));
+  const std::string columns = options_.exclusive ? exclusive_lock::check_expression() : "";
+  return without_first(execute_write(begin_write(columns) + statements, work_length::brief));
 }
 
 // An administrator may have changed the functions or their rights since the last inspection.
@@ -258,6 +257,9 @@ std::vector<rows> session::append(const std::string& statements, bool is_exclusi
   }
   // Otherwise the server plans the loop of `casty.append_timed` again for each small group.
   columns += ", set_config('plan_cache_mode', 'force_generic_plan', true)";
+  if (options_.exclusive) {
+    columns += ", " + exclusive_lock::check_expression();
+  }
   is_writer_ = true;
   const std::string begin =
       std::string(set_isolation) + sql_of({"lock", select_write_settings(columns)});

@@ -31,8 +31,8 @@ class session {
   session(std::string conninfo, const postgres_options& options, bool shares_new);
 
   /// Calls `work`, which uses the functions below. If a connection of earlier work turns out to be
-  /// lost or read-only, it calls `work` once more, with a new one. It also repeats `work` without
-  /// prepared statements, if the server refuses one of them.
+  /// lost, read-only or without the lock of `exclusive`, it calls `work` once more, with a new one.
+  /// It also repeats `work` without prepared statements, if the server refuses one of them.
   void use(const std::function<void()>& work);
   /// True if the last attempt to reach the server has failed.
   [[nodiscard]] bool is_down() const noexcept { return server_ == nullptr && pause_.count() != 0; }

@@ -138,6 +138,35 @@ TEST_CASE("persistence/postgres/prepared_statements: no write follows the loss o
   }
 }
 
+TEST_CASE("persistence/postgres/prepared_statements: the check of `exclusive` does not need them") {
+  const pgbouncer pooler(database::server(), "session", "");
+  database db;
+  const casty::postgres_options alone{.exclusive = true, .timeout = casty::duration::seconds(2)};
+  std::string conninfo = db.conninfo;
+  SUBCASE("before the first append") {}
+  SUBCASE("behind a pooler") { conninfo = pooler.route(db.conninfo); }
+  appender journal(conninfo, alone);
+
+  journal.run("SELECT pg_advisory_unlock_all()");
+  const appender other(db.conninfo, alone);
+
+  CHECK_THROWS_AS((void)journal.append("a"), casty::postgres::failure);
+  CHECK(db.admin.run("SELECT count(*) FROM casty.events") == "0");
+}
+
+TEST_CASE("persistence/postgres/prepared_statements: the check of `exclusive` keeps the lock") {
+  database db;
+  appender journal(db.conninfo, {.exclusive = true});
+  const std::string process = journal.run("SELECT pg_backend_pid()");
+
+  CHECK(journal.append("a"));
+  db.admin.on_each_event("ASSERT false;");
+  CHECK_THROWS_AS((void)journal.append("a"), casty::postgres::refusal);
+
+  CHECK(db.admin.run("SELECT pg_try_advisory_lock(7161121870144)::text") == "false");
+  CHECK(journal.run("SELECT pg_backend_pid()") == process);
+}
+
 TEST_CASE("persistence/postgres/prepared_statements: a foreign statement of its name is not run") {
   database db;
   appender journal(db.conninfo);
