@@ -1,6 +1,7 @@
 // The journal of a replicated shard behaves like any other journal, on real threads.
 #include "replication/shard_journal.hpp"
 
+#include <chrono>
 #include <memory>
 #include <string>
 
@@ -9,6 +10,7 @@
 #include "casty/persistence/sqlite_journal.hpp"
 #include "casty/sharding/sharded.hpp"
 #include "casty/testkit/journal_conformance.hpp"
+#include "persistence/sqlite/store.hpp"
 #include "sharding/storage/shard_access.hpp"
 #include "support/folder.hpp"
 #include "support/loopback_members.hpp"
@@ -59,8 +61,10 @@ TEST_CASE("replication/shard_journal: it passes the tests of journals, with copi
 
 TEST_CASE("replication/shard_journal: it passes the tests of journals, with copies in SQLite") {
   const support::folder directory;
-  check_conformance(casty::sqlite_journal(directory.file("first.db")),
-                    casty::sqlite_journal(directory.file("second.db")));
+  // The checks expect full pages, but a busy machine would end a shard's load after `load_time`.
+  const casty::sqlite::stream_limits limits{.load_time = std::chrono::hours(1)};
+  check_conformance(casty::sqlite::open_journal(directory.file("first.db"), {}, nullptr, limits),
+                    casty::sqlite::open_journal(directory.file("second.db"), {}, nullptr, limits));
 }
 
 }  // namespace
