@@ -71,16 +71,16 @@ simulation::report run_busy_workers(std::uint64_t seed) {
 }
 
 simulation::report run_spread_flood(std::uint64_t seed, std::uint64_t entities) {
-  constexpr double capacity = 120;  // of six workers
+  constexpr double total_capacity = 120;  // of six workers
   service s;
   const auto hosted = use_hosted_form(s);
   return s.run(seed, [&](cluster& c) {
     const duration began = c.now();
     const tally& flood =
-        s.offer({3 * capacity, 30s, {.work_ms = 50, .persists = true}, entities, 15s, true});
+        s.offer({3 * total_capacity, 30s, {.work_ms = 50, .persists = true}, entities, 15s, true});
     c.run_for(30s);
     expect_share(c, "overloaded workers work for callers that still wait",
-                 timely_replies(flood, began + 10s, c.now(), 5s) / (20 * capacity), 0.7);
+                 timely_replies(flood, began + 10s, c.now(), 5s) / (20 * total_capacity), 0.7);
   });
 }
 
