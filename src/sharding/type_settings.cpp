@@ -179,6 +179,20 @@ type_settings settings_of_form(type_form form, const type_config& config,
   return settings;
 }
 
+// The `reference.toml` of releases up to 0.5 has `replicas = 0` in `[defaults]`, so the owner of a
+// copied file may never have chosen that value. It must still apply, because the events of a type
+// without replicas are stored in another form.
+void warn_if_defaults_remove_replicas(clustered_actor_system& node, const type_config& config) {
+  if (!config.entry.replication.replicas && config.defaults.replication.replicas == 0U) {
+    detail::services_of(node)->log.write(
+        log_level::warning,
+        "the events of this type are not replicated, because [defaults.replication] has "
+        "replicas = 0; to replicate them, export any stored events, remove that line, and import "
+        "them; to keep a single copy without this warning, set replicas = 0 for the type itself",
+        {{"type", config.type}});
+  }
+}
+
 }  // namespace
 
 type_settings resolve(clustered_actor_system& node, std::string_view type,
@@ -194,9 +208,11 @@ type_settings resolve(clustered_actor_system& node, std::string_view type,
   common.replication = code.replication;
   common.name_prefix = code.name_prefix.value_or(config.type + '/');
   common.starts_empty = code.starts_empty;
-  if (!code.replication.replicas && !config.merged.replication.replicas &&
-      can_keep_replicas(common.journal)) {
-    common.replication.replicas = default_replicas;
+  if (!code.replication.replicas && can_keep_replicas(common.journal)) {
+    warn_if_defaults_remove_replicas(node, config);
+    if (!config.merged.replication.replicas) {
+      common.replication.replicas = default_replicas;
+    }
   }
   if (const auto& adapt = detail::cluster_services_of(node).hosting.adapt_options) {
     adapt(common);

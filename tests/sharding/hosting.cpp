@@ -112,6 +112,27 @@ TEST_CASE("sharding/hosting: the code overrides the configuration, and that the 
   }
 }
 
+TEST_CASE("sharding/hosting: a node warns if only [defaults] turns off the replicas of a type") {
+  const auto warnings = [](const std::string& storage, const std::string& file,
+                           const casty::replication_options& code) {
+    till_cluster t;
+    t.options.node.storage = storage;
+    t.options.node.config = casty::parse_config(file);
+    t.hosted.replication = code;
+    t.run([](cluster& /*c*/) {});
+    return t.log.count("[defaults.replication] has replicas = 0");
+  };
+  const std::string copied = "defaults.replication.replicas = 0\n";
+
+  CHECK(warnings("sqlite:events", copied, {}) == 3);
+  CHECK(warnings("memory", copied, {}) == 3);
+  CHECK(warnings("postgresql://simulated", copied, {}) == 0);
+  CHECK(warnings("memory", copied, {.replicas = 0}) == 0);
+  CHECK(warnings("memory", copied + "actors.tills.replication.replicas = 0", {}) == 0);
+  CHECK(warnings("memory", "defaults.replication.replicas = 1", {}) == 0);
+  CHECK(warnings("memory", "", {}) == 0);
+}
+
 TEST_CASE("sharding/hosting: the remaining options reach the entities") {
   till_kit t;
   CHECK_THROWS_WITH(t.host({.commands_per_write = 0}), doctest::Contains("commands_per_write"));
