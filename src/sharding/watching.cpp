@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "casty/core/behaviors.hpp"
+#include "runtime/services/system_services.hpp"
 #include "runtime/state/trace_context.hpp"
 #include "sharding/watcher_asks.hpp"
 
@@ -12,9 +13,14 @@ namespace {
 
 constexpr duration watch_renewal = duration::seconds(5);
 constexpr duration watch_retry = duration::seconds(1);
-constexpr unsigned quiet_watch_failures = 4;  // the type may be hosted a moment later
+constexpr duration quiet_watch_time =
+    duration::seconds(4);  // the type may be hosted a moment later
 
 using watch_context = actor_context<entity_watcher>;
+
+system_services* system_of_watcher(watch_context& ctx) {
+  return system_of(ref_access::get(ctx.self()).actor);
+}
 
 // It registers before it asks, so each later commit brings a notice. One ask is open at most.
 struct watch_loop {
@@ -24,7 +30,10 @@ struct watch_loop {
     } else {
       const trace_switch untraced;  // the watch outlasts the command that has caused this notice
       const asking_watcher marked(ref_access::get(ctx.self()).actor);
-      is_stale = !read(ctx, system_of(ref_access::get(ctx.self()).actor));
+      if (!has_failed) {
+        warn_at = system_of_watcher(ctx)->now() + quiet_watch_time;
+      }
+      is_stale = !read(ctx, system_of_watcher(ctx));
     }
     return behaviors::same;
   }
@@ -36,17 +45,18 @@ struct watch_loop {
       return behaviors::same;
     }
     is_reading = false;
-    failures = reading.failure.empty() ? 0 : failures + 1;
-    if (failures == quiet_watch_failures + 1) {
+    has_failed = !reading.failure.empty();
+    if (has_failed && warn_at && system_of_watcher(ctx)->now() >= *warn_at) {
+      warn_at.reset();
       ctx.log().warning("a watch cannot read its entity, and keeps trying",
                         {{"reason", reading.failure}});
     }
-    if (failures == 0 && is_stale) {
+    if (!has_failed && is_stale) {
       (void)read_again(ctx, {});
     } else {
-      ctx.timers().once("renewal", entity_changed{}, failures == 0 ? watch_renewal : watch_retry);
+      ctx.timers().once("renewal", entity_changed{}, has_failed ? watch_retry : watch_renewal);
     }
-    if (failures == 0 && reading.show && std::exchange(shown, reading.bytes) != reading.bytes) {
+    if (!has_failed && reading.show && std::exchange(shown, reading.bytes) != reading.bytes) {
       reading.show();
     }
     return behaviors::same;
@@ -54,7 +64,8 @@ struct watch_loop {
 
   std::function<bool(watch_context& ctx, system_services* system)> read;
   std::optional<std::string> shown = {};
-  unsigned failures = 0;  // in a row
+  std::optional<duration> warn_at = {};  // empty after the warning, until a read succeeds
+  bool has_failed = false;               // the last read
   bool is_reading = false;
   bool is_stale = false;  // the open ask may miss a change that brings no further notice
 };

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -65,6 +66,34 @@ TEST_CASE("sharding/watching: the notices during a pause cause one read after it
   CHECK(reads == 1);
   t.kit.advance(1s);
   CHECK(reads == 2);
+}
+
+TEST_CASE("sharding/watching: each outage causes one warning, however long a read takes to fail") {
+  for (const std::chrono::seconds time_to_fail : {0s, 15s}) {
+    till_cluster t;
+    std::string failure = "unreachable";
+    const auto read = [&](auto& ctx, auto* /*system*/) {
+      ctx.self().tell(casty::detail::watch_reading{.failure = failure, .pause = time_to_fail});
+      return true;
+    };
+    const auto warnings = [&t] { return t.log.count("a watch cannot read its entity"); };
+    t.run([&](cluster& c) {
+      c[3].system().spawn(casty::detail::watcher_of(read));
+
+      c.run_for(3500ms);
+      CHECK(warnings() == 0);
+      c.run_for(time_to_fail + 1s);
+      CHECK(warnings() == 1);
+      c.run_for(40s);
+      failure.clear();
+      c.run_for(40s);
+      CHECK(warnings() == 1);
+
+      failure = "unreachable again";
+      c.run_for(40s);
+      CHECK(warnings() == 2);
+    });
+  }
 }
 
 TEST_CASE("sharding/watching: 1,000 watchers get a notice, and further ones poll") {
