@@ -10,6 +10,14 @@ namespace {
 constexpr std::string_view lost_lock_text =
     "the session has lost the lock of postgres_options.exclusive; connect without a proxy";
 
+// All releases use this key, so that they exclude each other.
+constexpr std::int64_t lock_key = 7161121870144;
+
+// The SQL that applies one of PostgreSQL's advisory lock functions to the key.
+[[nodiscard]] std::string lock_call(const std::string& function) {
+  return function + '(' + std::to_string(lock_key) + ')';
+}
+
 [[nodiscard]] std::int64_t serving_pid(connection& server) {
   return server.ask("SELECT pg_backend_pid()").number(0, 0);
 }
@@ -57,8 +65,8 @@ void exclusive_lock::take(connection& server, const std::string& conninfo,
   const std::int64_t timeout_ms =
       std::min<std::int64_t>(5000, (limit.timeout().count() / 1'000'000 * 3 / 4) + 1);
   try {
-    server.execute("SET LOCAL lock_timeout = " + std::to_string(timeout_ms) +
-                   "; SELECT pg_advisory_lock(7161121870144)");
+    server.execute("SET LOCAL lock_timeout = " + std::to_string(timeout_ms) + "; SELECT " +
+                   lock_call("pg_advisory_lock"));
   } catch (const refusal&) {
     throw failure(errc::unavailable, "this or another process has the journal in the schema casty",
                   false);
@@ -70,9 +78,9 @@ void exclusive_lock::take(connection& server, const std::string& conninfo,
 // lock of the same number keeps other sessions out. Plain SQL cannot raise an error, but the cast
 // fails with one that quotes the text.
 std::string exclusive_lock::check_expression() {
-  return "(CASE WHEN CASE WHEN NOT pg_try_advisory_xact_lock(7161121870144) THEN false "
-         "WHEN pg_advisory_unlock(7161121870144) THEN pg_try_advisory_lock(7161121870144) END "
-         "THEN 'true' ELSE '" +
+  return "(CASE WHEN CASE WHEN NOT " + lock_call("pg_try_advisory_xact_lock") +
+         " THEN false WHEN " + lock_call("pg_advisory_unlock") + " THEN " +
+         lock_call("pg_try_advisory_lock") + " END THEN 'true' ELSE '" +
          std::string(lost_lock_text) + "' END)::boolean";
 }
 
@@ -86,11 +94,13 @@ bool exclusive_lock::is_lost(const refusal& refused) noexcept {
 void exclusive_lock::end_former_holders(connection& server) {
   constexpr const char* find =
       "SELECT pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND "
-      "(classid::bigint << 32) + objid::bigint = 7161121870144) AND pg_terminate_backend(pid) "
+      "(classid::bigint << 32) + objid::bigint = $3) AND pg_terminate_backend(pid) "
       "FROM pg_stat_activity WHERE pid = $1 AND pid <> pg_backend_pid() AND "
       "(extract(epoch FROM backend_start) * 1000000)::bigint = $2";
   std::erase_if(holders_, [&](const holder& each) {
-    return server.ask(find, parameters().add(each.pid).add(each.started_us)).count() == 0;
+    const rows found =
+        server.ask(find, parameters().add(each.pid).add(each.started_us).add(lock_key));
+    return found.count() == 0;
   });
   const rows own = server.ask(
       "SELECT pid, (extract(epoch FROM backend_start) * 1000000)::bigint FROM pg_stat_activity "
