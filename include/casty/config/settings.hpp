@@ -71,7 +71,9 @@ struct supervision_settings {
 
 /// `sharding`, for a type of entities.
 struct sharding_settings {
-  std::optional<std::uint32_t> num_shards = {};  ///< applies unless the code sets another than 100
+  /// 100, or 16 for distributed data. A number in `entity_options` overrides this key. In the other
+  /// options, only a number that differs from the default does.
+  std::optional<std::uint32_t> num_shards = {};
   // See `sharding_options`.
   std::optional<bool> skips_late = {};
   std::optional<double> wait_max_seconds = {};
@@ -88,7 +90,7 @@ struct sharding_settings {
 
 /// `replication`, for a type of entities or a singleton. See `replication_options`.
 struct replication_settings {
-  std::optional<std::uint32_t> replicas = {};      ///< 0
+  std::optional<std::uint32_t> replicas = {};      ///< 2 for `host` and distributed data, else 0
   std::optional<std::uint32_t> min_acks = {};      ///< not set: all replicas that are in sync
   std::optional<double> ack_timeout_seconds = {};  ///< 5
   CASTY_DEPRECATED_FIELD("use ack_timeout_seconds") std::optional<double> ack_timeout = {};

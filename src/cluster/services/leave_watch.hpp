@@ -1,6 +1,7 @@
 /// @file
-/// Keeps a leaving member in its cluster while other nodes need its copies, or its entities have a
-/// backlog. Announces a termination to the members that leave: see joint_stop.hpp.
+/// Keeps a leaving member in its cluster while other nodes need its copies, it owns a shard that
+/// can move, or its entities have a backlog. Announces a termination to the members that leave: see
+/// joint_stop.hpp.
 #pragma once
 
 #include <atomic>
