@@ -67,6 +67,7 @@ public_headers = [
   'casty/meta/requirements.hpp',
   'casty/meta/type_list.hpp',
   'casty/meta/type_name.hpp',
+  'casty/meta/type_note.hpp',
   'casty/observe.hpp',
   'casty/observe/observer.hpp',
   'casty/persistence.hpp',

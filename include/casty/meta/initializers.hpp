@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "casty/meta/type_list.hpp"
+#include "casty/meta/type_note.hpp"
 
 namespace casty::meta {
 
@@ -85,26 +86,6 @@ consteval unsigned count_initializers() {
 // because that constructor and the conversion are equally good. Only a value of the class itself
 // does. The compiler deduces the class for the conversion before it finds the ambiguity, so a
 // `type_finder` notes it there, as the result of `noted_type(type_note<Aggregate, Position>)`.
-#if defined(__GNUC__) && !defined(__clang__)
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wnon-template-friend"
-#endif
-template <class Subject, unsigned Position>
-struct type_note {
-  friend auto noted_type(type_note);
-};
-#if defined(__GNUC__) && !defined(__clang__)
-#pragma GCC diagnostic pop
-#endif
-template <class Note, class Type>
-struct write_type_note {
-  friend auto noted_type(Note) { return std::type_identity<Type>{}; }
-};
-
-// The compiler keeps the first result, so each place that asks passes its own `Occasion`.
-template <class Note, class Occasion>
-inline constexpr bool has_note = requires(Occasion*) { noted_type(Note{}); };
-
 template <class Note, class Field>
 consteval auto note_if_ambiguous() {
   if constexpr (!requires { sizeof(Field); }) {
