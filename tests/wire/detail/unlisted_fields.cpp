@@ -2,7 +2,9 @@
 
 #include <netinet/in.h>
 
+#include <atomic>
 #include <ctime>
+#include <memory>
 #include <string>
 #include <type_traits>
 
@@ -98,6 +100,15 @@ struct Anonymous {
   };
   int z;
 };
+// The type of `point` has no name, but the field has one. So the count decides, despite the gap.
+template <bool>
+struct Inline {
+  struct {
+    double x;
+  } point;
+  char first;
+  alignas(4) char second;
+};
 template <bool>
 struct Hidden {
   int& first();
@@ -140,6 +151,8 @@ BOOST_HANA_ADAPT_STRUCT(unlisted::Virtual<true>, first, second);
 BOOST_HANA_ADAPT_STRUCT(unlisted::Virtual<false>, second);
 BOOST_HANA_ADAPT_STRUCT(unlisted::Anonymous<true>, x, y, z);
 BOOST_HANA_ADAPT_STRUCT(unlisted::Anonymous<false>, x, y);
+BOOST_HANA_ADAPT_STRUCT(unlisted::Inline<true>, point, first, second);
+BOOST_HANA_ADAPT_STRUCT(unlisted::Inline<false>, first, second);
 BOOST_HANA_ADAPT_ADT(unlisted::Hidden<true>,
                      (first, [](auto& self) -> auto& { return self.first(); }),
                      (second, [](auto& self) -> auto& { return self.second(); }));
@@ -170,6 +183,7 @@ static_assert(is_checked<InMiddle>);
 static_assert(is_checked<OverClass>);
 static_assert(is_checked<Virtual>);
 static_assert(is_checked<Anonymous>);
+static_assert(is_checked<Inline>);
 static_assert(is_checked<Hidden>);
 static_assert(wire::proven<Shared> && !wire::proven<Twice>);
 static_assert(
@@ -186,6 +200,18 @@ struct Unnamed {
 };
 static_assert(std::is_same_v<wire::detail::flaw<Unnamed>,
                              wire::detail::flaw_at<Unnamed, 2, casty::anonymous_struct>>);
+
+// With g++, the special members reveal an anonymous struct. Other structs lack some of them, too.
+struct Uncopyable {
+  struct {
+    std::unique_ptr<int> value;
+  } owner;
+  struct {
+    std::atomic<int> value;
+  } counter;
+};
+static_assert(!wire::detail::nameless_struct<decltype(Uncopyable::owner)>);
+static_assert(!wire::detail::nameless_struct<decltype(Uncopyable::counter)>);
 
 TEST_CASE("wire/detail/unlisted_fields: a struct of the C library is proven only with all fields") {
   CHECK(wire::proven<std::timespec>);

@@ -12,6 +12,7 @@
 
 #include "casty/meta/fields.hpp"
 #include "casty/meta/type_name.hpp"
+#include "casty/meta/type_note.hpp"
 #include "casty/wire/diagnostics.hpp"
 
 namespace casty::wire::detail {
@@ -38,15 +39,25 @@ template <class Type>
 concept unnamed_union = __is_union(Type) && (meta::type_name<Type>.starts_with('<') ||
                                              meta::type_name<Type>.starts_with('('));
 
-// g++ spells it like the type of `struct { int x; } point;`, but gives it no member functions.
-template <class Type>
-concept nameless_struct = __is_class(Type) &&
+// g++ spells an anonymous struct like the type of `struct { int x; } point;`. An adaptation shows
+// the difference, because it can list only the latter: `Listed` has the types of its fields.
+// Without one, only the special members differ. g++ 12 gives an anonymous struct none. g++ 14 gives
+// it a copy constructor that takes no constant, except in a template, where the compiler itself
+// then reports the struct.
+template <class Type, class Listed>
+inline constexpr bool lacks_field_name =
+    !requires(Type& value) { value.~Type(); } ||
+    (__is_trivially_constructible(Type, Type&) && !__is_trivially_constructible(Type, const Type&));
+template <class Type, class... Listed>
+inline constexpr bool lacks_field_name<Type, meta::type_list<Listed...>> =
+    !(std::is_same_v<std::remove_cv_t<Type>, std::remove_all_extents_t<Listed>> || ...);
+
+template <class Type, class Listed = void>
+concept nameless_struct = __is_class(Type) && requires { sizeof(Type); } && __is_aggregate(Type) &&
 #if defined(__clang__)
-                          requires { sizeof(Type); } && __is_aggregate(Type) &&
                           meta::type_name<Type>.starts_with("(anonymous");
 #else
-                          !requires(Type& value) { value.~Type(); } &&
-                          meta::type_name<Type>.starts_with('<');
+                          meta::type_name<Type>.starts_with('<') && lacks_field_name<Type, Listed>;
 #endif
 
 template <class Note, class Member>
@@ -56,34 +67,35 @@ consteval auto note_anonymous() {
     (void)meta::detail::write_type_note<Note, kind>{};
   }
 }
-template <class Note, class Field>
-concept is_noted_if_anonymous = (!unnamed_union<Field> && !nameless_struct<Field>) ||
+template <class Note, class Field, class Listed>
+concept is_noted_if_anonymous = (!unnamed_union<Field> && !nameless_struct<Field, Listed>) ||
                                 requires { detail::note_anonymous<Note, Field>(); };
 
 // Initializes every field, and writes the `Note` for an anonymous union or struct. A value that
 // refuses the union would not show it, because clang then initializes the union's first member.
-template <class Note>
+template <class Note, class Listed>
 struct anonymous_finder {
   template <class Field>
-    requires is_noted_if_anonymous<Note, Field>
+    requires is_noted_if_anonymous<Note, Field, Listed>
   operator Field() const&& noexcept {
     __builtin_unreachable();
   }
 };
-template <class Aggregate, unsigned Count>
-using anonymous_note = meta::detail::type_note<anonymous_finder<Aggregate>, Count>;
+template <class Aggregate, unsigned Count, class Listed = void>
+using anonymous_note = meta::detail::type_note<anonymous_finder<Aggregate, Listed>, Count>;
 
 // The position of the first anonymous member among the first `Count` fields, from 1; or 0.
-template <class Aggregate, class Values, unsigned Count = Values::count, unsigned... Positions>
+template <class Aggregate, class Values, class Listed = void, unsigned Count = Values::count,
+          unsigned... Positions>
 consteval unsigned find_anonymous(std::integer_sequence<unsigned, Positions...> /*all*/) {
-  using note = anonymous_note<Aggregate, Count>;
+  using note = anonymous_note<Aggregate, Count, Listed>;
   using tried = std::bool_constant<meta::detail::fits_into<
-      Aggregate,
-      std::conditional_t<(Positions < Count) &&
-                             __is_same(typename Values::template at<Positions>, meta::any_value),
-                         anonymous_finder<note>, typename Values::template at<Positions>>...>>;
+      Aggregate, std::conditional_t<
+                     (Positions < Count) &&
+                         __is_same(typename Values::template at<Positions>, meta::any_value),
+                     anonymous_finder<note, Listed>, typename Values::template at<Positions>>...>>;
   if constexpr (meta::detail::has_note<note, tried>) {
-    const unsigned earlier = detail::find_anonymous<Aggregate, Values, Count - 1>(
+    const unsigned earlier = detail::find_anonymous<Aggregate, Values, Listed, Count - 1>(
         std::integer_sequence<unsigned, Positions...>{});
     return earlier != 0 ? earlier : Count;
   } else {

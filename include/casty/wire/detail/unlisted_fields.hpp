@@ -82,9 +82,10 @@ consteval field_count count_with_bases(meta::type_list<Bases...> /*bases*/) {
                   values::count < sizeof...(Bases)) {
       return inherited + field_count{0, false};
     } else {
-      return inherited + field_count{values::count - sizeof...(Bases),
-                                     !has_further_field<Class, positions> &&
-                                         detail::find_anonymous<Class, values>(positions{}) == 0};
+      constexpr bool is_exact =
+          !has_further_field<Class, positions> &&
+          detail::find_anonymous<Class, values, members<Struct>>(positions{}) == 0;
+      return inherited + field_count{values::count - sizeof...(Bases), is_exact};
     }
   }
 }
