@@ -60,7 +60,8 @@ task<void> run_sent_message(entity_state& state, command_batch& batch, const ope
   if (command == nullptr) {
     co_return;
   }
-  const command_handler& handler = state.entity().commands().handlers[command->position()];
+  const command_table commands = state.entity().commands();
+  const command_handler& handler = commands.handlers[command->position()];
   const std::uint64_t previous = state.log().sequence();
   command_draft draft = state.messages().new_draft();
   command_batch::stored_command stored{&draft};
