@@ -52,8 +52,8 @@ inline constexpr std::size_t config_bytes_max = 1024 * 1024;
                                          std::string_view file = "casty.toml");
 
 /// Writes the configuration in the format of `casty.toml`. Reading the text gives the same
-/// configuration without the secret of the cluster, which is left out. Use it to see which settings
-/// are in effect.
+/// configuration, except for values that may contain a password: secrets, and the connection
+/// strings of databases. Use it to see which settings are in effect.
 [[nodiscard]] std::string to_toml(const configuration& from);
 
 }  // namespace casty

@@ -34,8 +34,8 @@ struct postgres_options {
   /// Lets several processes append at the same time. The database stores the choice for all its
   /// processes. Without a value, the stored choice stays, and is false in a new journal.
   ///
-  /// Update all processes before you set it: projections of 94109b0 would miss events, and that
-  /// release cannot open the journal until it is false again.
+  /// Update all processes before you set it: projections of release 0.2 would miss events, and
+  /// that release cannot open the journal until it is false again.
   std::optional<bool> concurrent_appends = {};
   /// Replaces `timeout`, if it is not 30 s.
   CASTY_DEPRECATED_FIELD("use timeout") duration patience = duration::seconds(30);
