@@ -9,8 +9,8 @@ namespace casty::sharding {
 
 namespace {
 
-// Postponements delay the last attempt by up to 2.7 s. With `stop_timeout`, this fits into the 10 s
-// that a leaving member has.
+// Postponements delay the last attempt by up to 2.7 s. With `stop_timeout`, this fits into the time
+// that a leaving member has: see leave_watch.cpp.
 constexpr duration slow_after = duration::milliseconds(300);
 constexpr duration progress_timeout = duration::milliseconds(200);
 constexpr duration time_in_postponed_attempts_max = duration::milliseconds(1200);

@@ -343,7 +343,8 @@ applies to all such shards. A SHARD is a number, or a list such as 0-3,7.
 
 If no member has a store of the type, the type is not replicated any more afterwards.
 
-Make sure that the absent stores are gone for good: their return loses nothing.
+Make sure that the absent stores are gone for good. If their nodes can return, start these
+nodes instead, because then no event is lost.
 
   --keep HISTORY  Forked shards switch to a history that `casty cluster shards` lists, and set
                   their running one aside. With `--keep running`, shards that have stopped

@@ -42,7 +42,7 @@ void add_message_metrics(metric_list& to, const detail::engine& engine,
         {"message", std::string(detail::name_of_label(static_cast<message_label>(label)))}};
     to.add({"messages_handled_total", "Messages that actors have handled."}, labels,
            handled[label]);
-    to.add({"handler_seconds_total", "Time in handlers, sampled each millisecond."}, labels,
+    to.add({"handler_seconds_total", "Time in handlers, sampled every 1 to 8 ms."}, labels,
            seconds_of(time));
     to.add({"actor_failures_total", "Exceptions that have left an actor."}, labels, failures);
   }
