@@ -75,9 +75,10 @@ auto async_wait(future<Reply> pending_reply, Token&& token) {
 ///
 ///     casty::errc failure = co_await casty::async_wait(account.send<Deposit>(5), use_awaitable);
 ///
-/// The token completes with `errc{}` when the message is in the mailbox, and with `dead_target` if
-/// the receiver has stopped. Messages that wait at the same time may arrive in any order. To keep
-/// the order, send the next message after the previous one has completed.
+/// The token completes with `errc{}` when the message is sent, or with `dead_target` if the
+/// receiver stops during the wait. Like a `tell`, a sent message can still become a dead letter.
+/// Messages that wait at the same time may arrive in any order. To keep the order, send the next
+/// message after the previous one has completed.
 ///
 /// @param token  Any completion token.
 /// @thread       Any, including threads that run actors.

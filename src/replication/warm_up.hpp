@@ -60,7 +60,7 @@ class warm_up {
  private:
   enum class standing : std::uint8_t { unknown, out_of_sync, in_sync };
 
-  // Copies come into sync one by one, and each change of `is_running` is written to the agreed log.
+  // Copies come into sync one by one, and each change of `is_running` is gossiped to all members.
   static constexpr std::uint64_t quiet_ticks = ticks_in(duration::milliseconds(500));
 
   std::vector<standing> copies_;

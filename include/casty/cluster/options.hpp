@@ -100,7 +100,8 @@ struct cluster_options {
   /// A type that is replicated in files begins empty only when each member has spawned it, or has
   /// called `clustered_actor_system::started`. Set it if your program makes that call.
   bool waits_for_started = false;
-  /// Without `waits_for_started`: a member that has done neither counts as empty after this time.
+  /// Without `waits_for_started`: a member that has done neither counts as empty after this time,
+  /// or after 2 s if the type already has `replicas` + 1 stores.
   duration started_after = duration::seconds(60);
   /// Types with a journal serve only after `clustered_actor_system::import_archive` has filled it.
   /// Set it on all nodes. It may stay set afterwards. Data in memory does not wait.

@@ -253,7 +253,8 @@ class clustered_actor_system : public actor_system {
   /// this node. Writes pause for that moment. The file gets its name when it is complete.
   ///
   /// The future fails with bad_argument if `path` exists, or if a type cannot be exported; and with
-  /// full if the disk is full.
+  /// full if the disk is full. It fails with unavailable if the archive is written, but lacks a
+  /// type that has data and is not running. For other missing data, check `omissions`.
   future<archive_summary> export_archive(const std::string& path, export_options options = {});
   /// Copies an archive, or the files of plain SQLite journals, into a cluster that has no data and
   /// runs with `cluster_options::awaits_import`. Its journals and numbers of shards may differ.

@@ -118,10 +118,11 @@ class [[nodiscard]] pending_send {
     }
   }
 
-  /// Calls `callback(errc)` once: with `errc{}` when the message is in the mailbox, with
-  /// `dead_target` if the receiver has stopped. If there is capacity, the calling thread runs the
-  /// callback immediately, and its exceptions propagate. Otherwise the thread that ends the wait
-  /// runs it, and exceptions are logged.
+  /// Calls `callback(errc)` once: with `errc{}` when the message is sent, or with `dead_target` if
+  /// the receiver stops during the wait. Like a `tell`, a sent message can still become a dead
+  /// letter. If there is capacity, the calling thread runs the callback immediately, and its
+  /// exceptions propagate. Otherwise the thread that ends the wait runs it, and exceptions are
+  /// logged.
   template <class Callback>
   void then(Callback callback) && {
     if (await_ready()) {

@@ -27,7 +27,7 @@ namespace casty {
 ///
 /// A new field at the end with a default value needs no specialization: a reader defaults missing
 /// fields, and skips unknown ones. Every other change of a stored type needs a new version, and an
-/// upcaster from the old type, which has the same name.
+/// upcaster from the old type. Give both types the `name` under which the data was stored.
 template <class Type>
 struct schema {};
 

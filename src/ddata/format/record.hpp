@@ -1,6 +1,6 @@
 /// @file
 /// The record: the unit of all formats of distributed data. Operations, replies, events and
-/// checkpoints are sequences of records. Decision 68 has the formats.
+/// checkpoints are sequences of records. docs/internals/stored-formats.md has the formats.
 #pragma once
 
 #include <algorithm>

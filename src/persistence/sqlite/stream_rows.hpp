@@ -1,6 +1,6 @@
 /// @file
 /// The content and the checksums of the rows that keep replication streams in a SQLite file.
-/// docs/decisions/0066-streams-in-sqlite.md describes the format.
+/// docs/internals/stored-formats.md describes the format.
 ///
 /// Each `decode` function throws `casty::error` with corrupt for bytes that `encode` cannot write.
 #pragma once

@@ -60,8 +60,8 @@ actor_key sender_of(const envelope* message) noexcept {
   return actor_key_of(handle_of(running));
 }
 
-// Other lines report failed handlers, slow receivers and lost nodes. The end of a system is
-// expected.
+// Other lines report failed handlers, losses under backpressure and lost nodes. The end of a system
+// is expected, and so are the losses of a mailbox whose policy is to drop messages.
 bool is_logged(dead_letter_reason reason) noexcept {
   switch (reason) {
     case dead_letter_reason::failed:
