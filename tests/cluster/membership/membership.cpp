@@ -66,9 +66,10 @@ TEST_CASE("cluster/membership: a leader that dies is replaced, and removed withi
   under_seeds({}, [](membership_world& world) {
     const std::size_t leader = world.leader().value();
     world.kill(leader);
+    const duration deadline = world.now() + ms(5500);
 
     CHECK(world.runs_until([&] { return world.leader().has_value(); }, ms(3000)));
-    CHECK(world.runs_until([&] { return world.is_whole(); }, ms(5500)));
+    CHECK(world.runs_until([&] { return world.is_whole(); }, deadline - world.now()));
   });
 }
 
