@@ -78,7 +78,7 @@ TEST_CASE("sharding/watching: each outage causes one warning, however long a rea
     };
     const auto warnings = [&t] { return t.log.count("a watch cannot read its entity"); };
     t.run([&](cluster& c) {
-      c[3].system().spawn(casty::detail::watcher_of(read));
+      c[0].system().spawn(casty::detail::watcher_of(read));
 
       c.run_for(3500ms);
       CHECK(warnings() == 0);
