@@ -182,8 +182,8 @@ TEST_CASE("cluster/levels: a member publishes its level_max behind its true leve
 
   REQUIRE(member.sent.size() == 1);
   const auto& record = std::get<gossip_records>(member.sent[0].content).records.at("casty\nlevel");
-  CHECK(record.value == "9 max 7");
-  CHECK(level_in_record(&record.value.value()) == 9);
+  CHECK(record.value == "10 max 7");
+  CHECK(level_in_record(&record.value.value()) == 10);
 }
 
 TEST_CASE("cluster/levels: the level rises only after the last level_max below it has gone") {
@@ -220,6 +220,7 @@ TEST_CASE("cluster/levels: a level_max below the required level holds only the l
 TEST_CASE("cluster/levels: an obstacle names the update or the key") {
   CHECK(published_level{7}.obstacle(8, "a:1") == "casty 0.5 on all members; update a:1");
   CHECK(published_level{8}.obstacle(9, "a:1") == "casty 0.6 on all members; update a:1");
+  CHECK(published_level{9}.obstacle(10, "a:1") == "casty 0.7 on all members; update a:1");
   CHECK(published_level{8, 7}.obstacle(8, "a:1") ==
         "level 8, but level_max is 7 on a:1; raise or remove it on all members");
 }

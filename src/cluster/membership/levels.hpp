@@ -30,7 +30,7 @@ using protocol_level = std::uint16_t;
 inline constexpr protocol_level first_level = 4;
 
 /// The level of this release.
-inline constexpr protocol_level current_level = 9;
+inline constexpr protocol_level current_level = 10;
 
 /// The changes up to this level wait for their members, so a lower limit would give no error.
 inline constexpr protocol_level lowest_level_max = 6;
@@ -121,7 +121,10 @@ struct published_level {
       return "level " + std::to_string(needed) + ", but level_max is " +
              std::to_string(*level_max) + " on " + address + "; raise or remove it on all members";
     }
-    const std::string release = needed <= 7 ? "0.4" : needed == 8 ? "0.5" : "0.6";
+    const std::string release = needed <= 7   ? "0.4"
+                                : needed == 8 ? "0.5"
+                                : needed == 9 ? "0.6"
+                                              : "0.7";
     return "casty " + release + " on all members; update " + address;
   }
 };
