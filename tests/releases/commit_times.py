@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Release 0.5 reads, replicates, checks, compacts and extends data that has commit times.
+"""An earlier release reads, replicates, checks, compacts and extends data that has commit times.
+Release 0.5 writes events without times, and later releases with them.
 
-usage: commit_times.py CASTY MOVING_NODE FOLDER_OF_POSTGRES MESON COMPILER...
+usage: commit_times.py COMMIT CASTY MOVING_NODE FOLDER_OF_POSTGRES MESON COMPILER...
 """
 
 import contextlib
@@ -29,7 +30,7 @@ def seconds_of(event):
 class CommitTimes(ServiceTest):
     """Times are compared as dictionaries, whose keys are an entity and a sequence number."""
 
-    older = older_tool = postgres_programs = None
+    older = older_tool = older_has_times = postgres_programs = None
     archive_numbers = itertools.count()
 
     def setUp(self):
@@ -84,7 +85,8 @@ class CommitTimes(ServiceTest):
                              sorted(number for entity, number in times if entity == name))
             shown = json.loads(self.casty("entity", "accounts", account, "--show", *options).stdout)
             for each in events + shown["events"]:
-                self.assertIn(seconds_of(each), (None, times[name, each["sequence"]]))
+                if self.older_has_times or seconds_of(each) is not None:
+                    self.assertEqual(seconds_of(each), times[name, each["sequence"]])
             shown_times.update(map(seconds_of, shown["events"]))
         self.assertTrue(any(shown_times))
 
@@ -95,11 +97,11 @@ class CommitTimes(ServiceTest):
         target.kill()
 
     def update_and_roll_back(self, service):
-        """Returns the times after the update, and after further writes of 0.5."""
+        """Returns the times after the update, and after further writes of the release."""
         self.deposit(service.start(self.older), "older")
         service.stop()
         old = self.export(service.start())
-        self.check_added({}, old, have_times=False)
+        self.check_added({}, old, have_times=self.older_has_times)
         self.deposit(service, "current")
         timed = self.export(service)
         self.check_added(old, timed, have_times=True)
@@ -113,7 +115,7 @@ class CommitTimes(ServiceTest):
     def test_a_plain_file(self):
         service = Service(self, "pinned")
         timed, extended = self.update_and_roll_back(service)
-        self.check_added(timed, extended, have_times=False)
+        self.check_added(timed, extended, have_times=self.older_has_times)
         service.ask("remember one")  # the import of a plain file requires data of each type
         service.stop()
 
@@ -146,12 +148,12 @@ class CommitTimes(ServiceTest):
         self.deposit(service, "mixed", ACCOUNTS[::2])
         service.replace(1, self.older)
         service.replace(0, self.older)
-        for number in range(20):  # snapshots and deletions, for which 0.5 rewrites its chunks
+        for number in range(20):  # snapshots and deletions, for which the release rewrites chunks
             self.deposit(service, f"older-{number}", ACCOUNTS[::3])
         wait_until("the cluster is whole", service.is_whole)
         service.processes[2].stdin.close()
         service.processes[2].wait(60)
-        for each in service.folders[2].glob("bank.db*"):  # so 0.5 sends and stores a whole copy
+        for each in service.folders[2].glob("bank.db*"):  # so it sends and stores a whole copy
             each.unlink()
         service.start(self.older, [2])
         wait_until("the new file has all copies", service.is_whole)
@@ -166,15 +168,19 @@ class CommitTimes(ServiceTest):
         kept = {key: at for key, at in timed.items() if key in final}
         self.assertTrue(0 < len(kept) < len(timed))
         self.assertEqual({key: final[key] for key in kept}, kept)
-        self.assertIn(None, final.values())
+        self.assertEqual(None not in final.values(), self.older_has_times)
+
+
+def main():
+    commit, tool, program, CommitTimes.postgres_programs, meson, *compiler = sys.argv[1:]
+    CommitTimes.tool, CommitTimes.program = os.path.abspath(tool), os.path.abspath(program)
+    with Release(commit, compiler, [meson]) as release:
+        libraries = ["casty-ddata", "casty-observe", *CLUSTER]
+        CommitTimes.older = release.program(["moving_node.cpp", "bank.cpp"], libraries)
+        CommitTimes.older_tool = release.casty()
+        CommitTimes.older_has_times = release.has_chronicles
+    unittest.main(argv=sys.argv[:1], verbosity=2)
 
 
 if __name__ == "__main__":
-    CommitTimes.tool, CommitTimes.program = map(os.path.abspath, sys.argv[1:3])
-    CommitTimes.postgres_programs = sys.argv[3]
-    with Release("fe771399", sys.argv[5:], sys.argv[4:5]) as release:
-        libraries = ["casty-ddata", "casty-observe", *CLUSTER]
-        CommitTimes.older = release.program(["moving_node.cpp", "bank.cpp"], libraries)
-        release.compile("tools/casty/casty:executable")
-        CommitTimes.older_tool = release.build / "tools/casty/casty"
-    unittest.main(argv=sys.argv[:1], verbosity=2)
+    main()

@@ -1,6 +1,9 @@
 // A node for interrupted_erasure.py, with one hosted type. It also compiles with release 0.5. It
 // prints one line for each line on its standard input.
 //
+// This is an unchanged program of 0.6 that must be able to roll back. Do not add later options.
+// Stored data contains its names and types, so they never change.
+//
 //   erasing_node CASTY_TOML JOURNAL NUM_SHARDS [versioned]
 //
 //   write ID TEXT N   stores N events with the text, and prints the earlier count and text

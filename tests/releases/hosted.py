@@ -72,20 +72,26 @@ class Payments:
         """Leaves keys, open calls, snapshots and an erased wallet. All nodes have one release."""
         node = cluster.any_node()
         number = len(self.erased)
-        for means in ("held", "forged", *further_means):
+        for means in ("held", *further_means):
             self.pay(node, f"{means}-{number}", means)
+        self.plant_without_calls(cluster)
+        self.pay(node, f"limited-{number}", "limited")  # behind the snapshots
+        for wallet in WALLETS:
+            calls = self.open_calls(node, wallet)
+            check({f"held-{number}", f"limited-{number}"} <= calls, f"{wallet} awaits {calls}")
+
+    def plant_without_calls(self, cluster):
+        node = cluster.any_node()
+        number = len(self.erased)
+        self.pay(node, f"forged-{number}", "forged")
         for wallet in WALLETS:
             expect(node, f"pad {wallet}", "done")
-        self.pay(node, f"limited-{number}", "limited")  # behind the snapshots
         cluster.wait_until("a default snapshot is stored",
                            lambda: cluster.has_stored("casty.cache/"))
 
         self.erased.append(f"cached/erased-{number}")
         expect(node, f"pay before cash {self.erased[-1]}", "1")
         expect(node, f"erase {self.erased[-1]}", "done")
-        for wallet in WALLETS:
-            calls = self.open_calls(node, wallet)
-            check({f"held-{number}", f"limited-{number}"} <= calls, f"{wallet} awaits {calls}")
 
     def harvest(self, cluster):
         """Checks all requests so far. All nodes have another release than in the last `plant`."""
@@ -115,8 +121,10 @@ class Payments:
         return {note for note, key in rows["paid"] if key} - {each[0] for each in rows["settled"]}
 
     def check_refusals(self, node):
+        held = f"held-{len(self.erased) - 1}"
+        used = held if held in self.means else next(iter(self.means))
         for wallet in WALLETS:
-            expect(node, f"pay held-{len(self.erased) - 1} cash {wallet}", "key_reused")
+            expect(node, f"pay {used} cash {wallet}", "key_reused")
             expect(node, f"pay never faulty {wallet}", "handler_failed")
         for wallet in self.erased:
             expect(node, f"pay before cash {wallet}", "no_reply")

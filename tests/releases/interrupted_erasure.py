@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Current nodes are killed in the middle of an erasure, and release 0.5 finishes it.
+"""Current nodes are killed in the middle of an erasure, and an earlier release finishes it.
+Since 0.6, a release deletes in batches, too, so it is also killed before an update.
 
-usage: interrupted_erasure.py CASTY ERASING_NODE MESON COMPILER...
+usage: interrupted_erasure.py COMMIT CASTY ERASING_NODE MESON COMPILER...
 """
 
 import os
@@ -10,7 +11,7 @@ import time
 import unittest
 
 from moving_service import TIMEOUT, Service, ServiceTest, end, wait_until
-from release_build import CLUSTER, Release
+from release_build import Release
 
 EVENTS = 300_000
 SINGLE_EVENTS = 200  # the newest ones, each in a write of its own
@@ -29,8 +30,8 @@ class Diaries(Service):
     def ask_all(self, line):
         return {word for node in self.processes for word in self.ask(line, node)}
 
-    def kill_during_erasure(self):
-        for _ in range(EVENTS // 1000):
+    def kill_during_erasure(self, events):
+        for _ in range(events // 1000):
             self.ask("write alice SECRET 1000")
         for _ in range(SINGLE_EVENTS):
             self.ask("write alice SECRET 1")
@@ -46,13 +47,13 @@ class Diaries(Service):
         self.kill()
 
 
-class InterruptedErasure(ServiceTest):
-    older = None
-
-    def roll_back(self, nodes, *arguments):
+class ErasureTest(ServiceTest):
+    def diaries(self, nodes, *arguments):
         diaries = Diaries(self, "replicated", nodes, shards=1)
         diaries.arguments += arguments
-        diaries.start().kill_during_erasure()
+        return diaries
+
+    def check_unfinished(self, diaries, events_count):
         self.casty("journal", "check", "--file", diaries.files[0])
         firsts = []
         for each in diaries.files:
@@ -60,11 +61,10 @@ class InterruptedErasure(ServiceTest):
             firsts.append(int(events.stdout.readline().split()[0]))
             end(events)
         print(f"the oldest events that are left: {firsts}", flush=True)
-        self.assertTrue(1 < max(firsts) < EVENTS, "the kill has missed the erasure")
+        self.assertTrue(1 < max(firsts) < events_count, "the kill has missed the erasure")
         self.assertTrue(diaries.has_secret())
 
-        diaries.start(self.older)
-
+    def check_finished(self, diaries):
         wait_until("no file has the text, without any request", lambda: not diaries.has_secret())
         self.assertEqual(diaries.ask("write alice - 0"), ["3", "AGAIN"])
         self.assertLess(max(map(int, diaries.ask_all("applied"))), SINGLE_EVENTS)
@@ -80,17 +80,38 @@ class InterruptedErasure(ServiceTest):
         for each in diaries.files:
             self.casty("journal", "check", "--file", each)
 
+
+class Rollback(ErasureTest):
+    older = None
+
+    def interrupt(self, diaries, begun_by, finished_by):
+        diaries.start(begun_by).kill_during_erasure(EVENTS)
+        self.check_unfinished(diaries, EVENTS)
+
+        diaries.start(finished_by)
+
+        self.check_finished(diaries)
+
     def test_one_node_with_default_snapshots(self):
-        self.roll_back(1)
+        self.interrupt(self.diaries(1), self.program, self.older)
 
     def test_three_nodes_whose_snapshots_have_a_replay_version(self):
-        self.roll_back(3, "versioned")
+        self.interrupt(self.diaries(3, "versioned"), self.program, self.older)
+
+
+class RollbackAndUpdate(Rollback):
+    def test_three_current_nodes_finish_the_erasure_of_the_release(self):
+        self.interrupt(self.diaries(3, "versioned"), self.older, self.program)
+
+
+def main():
+    commit, tool, program, meson, *compiler = sys.argv[1:]
+    Rollback.tool, Rollback.program = os.path.abspath(tool), os.path.abspath(program)
+    with Release(commit, compiler, [meson]) as release:
+        Rollback.older = release.erasing_node()
+    tests = RollbackAndUpdate if release.has_chronicles else Rollback
+    unittest.main(argv=sys.argv[:1], defaultTest=tests.__name__, verbosity=2)
 
 
 if __name__ == "__main__":
-    InterruptedErasure.tool, InterruptedErasure.program = map(os.path.abspath, sys.argv[1:3])
-    with Release("fe771399", sys.argv[4:], sys.argv[3:4]) as release:
-        InterruptedErasure.older = release.program(
-            ["erasing_node.cpp"], ["casty-observe", *CLUSTER]
-        )
-    unittest.main(argv=sys.argv[:1], verbosity=2)
+    main()

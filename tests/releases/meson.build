@@ -96,6 +96,15 @@ if has_stores
   )
 endif
 
+erasing_node = executable('erasing_node', 'erasing_node.cpp', kwargs: release_options)
+test(
+  'stored_erasure',
+  python,
+  args: [files('stored_erasure.py'), casty_tool, erasing_node],
+  suite: 'releases',
+  timeout: 300,
+)
+
 moving_node = executable(
   'moving_node',
   'moving_node.cpp',
@@ -143,21 +152,6 @@ if has_postgres_server
     timeout: 3600,  # the first run builds release 0.3
   )
   test(
-    'commit_times',
-    python,
-    args: [
-      files('commit_times.py'),
-      casty_tool,
-      moving_node,
-      fs.parent(postgres_tools.full_path()),
-      find_program('meson').full_path(),
-      cpp.cmd_array(),
-    ],
-    suite: 'previous',
-    is_parallel: false,
-    timeout: 3600,  # the first run builds release 0.5
-  )
-  test(
     'switching_form',
     python,
     args: [
@@ -171,35 +165,31 @@ if has_postgres_server
     is_parallel: false,
     timeout: 3600,  # the first run builds release 0.4
   )
-  test(
-    'retired_types',
-    python,
-    args: [
-      files('retired_types.py'),
-      casty_tool,
-      executable('retiring_node', 'retiring_node.cpp', kwargs: release_options),
-      fs.parent(postgres_tools.full_path()),
-      find_program('meson').full_path(),
-      cpp.cmd_array(),
-    ],
-    suite: 'previous',
-    is_parallel: false,
-    timeout: 3600,  # the first run builds release 0.5
-  )
-  test(
-    'interrupted_erasure',
-    python,
-    args: [
-      files('interrupted_erasure.py'),
-      casty_tool,
-      executable('erasing_node', 'erasing_node.cpp', kwargs: release_options),
-      find_program('meson').full_path(),
-      cpp.cmd_array(),
-    ],
-    suite: 'previous',
-    is_parallel: false,
-    timeout: 3600,  # the first run builds release 0.5
-  )
+  retiring_node = executable('retiring_node', 'retiring_node.cpp', kwargs: release_options)
+  postgres_programs = fs.parent(postgres_tools.full_path())
+  foreach commit : ['fe771399', 'b2a3626a']
+    foreach name, arguments : {
+      'commit_times': [moving_node, postgres_programs],
+      'retired_types': [retiring_node, postgres_programs],
+      'interrupted_erasure': [erasing_node],
+    }
+      test(
+        name + ' ' + commit,
+        python,
+        args: [
+          files(name + '.py'),
+          commit,
+          casty_tool,
+          arguments,
+          find_program('meson').full_path(),
+          cpp.cmd_array(),
+        ],
+        suite: 'previous',
+        is_parallel: false,
+        timeout: 3600,  # the first run builds the release
+      )
+    endforeach
+  endforeach
 endif
 
 if has_postgres_server and is_variable('ledger')

@@ -15,8 +15,9 @@ import threading
 import typing
 import urllib.request
 
+from chronicles import Chronicles
 from hosted import Payments
-from release_build import HERE, run
+from release_build import HERE, ROOT, run
 
 sys.path.append(str(HERE.parent / "support"))
 from etcd_cluster import EtcdCluster  # noqa: E402
@@ -39,15 +40,20 @@ def is_acknowledged(reply):
 
 
 class Version:
-    def __init__(self, name, program, libraries):
+    def __init__(self, name, program, libraries, source):
         self.name = name
         self.program = program
         self.libraries = libraries  # a folder that contains them
+        self.source = source  # the root of its repository
 
     @classmethod
     def current(cls, program):
         program = pathlib.Path(program).resolve()
-        return cls("current", program, program.parents[2] / "src")
+        return cls("current", program, program.parents[2] / "src", ROOT)
+
+    @classmethod
+    def of(cls, release):
+        return cls(release.commit, release.mixed_node(), release.build, release.source)
 
 
 class Setup(typing.NamedTuple):
@@ -57,6 +63,7 @@ class Setup(typing.NamedTuple):
     has_diaries: bool = False
     has_features: bool = False  # of feature_commands.hpp
     has_hosted: bool = False  # the entities of hosted_commands.hpp
+    has_chronicles: bool = False  # of chronicle_commands.hpp; needs `has_hosted`
 
     def __str__(self):
         return f"{self.log}_{self.journal}"
@@ -87,6 +94,7 @@ class Node(Server):
         self.name = f"{next(self.numbers)}-{version.name}"
         self.cluster = cluster
         self.rounds = 0  # in which all writes were acknowledged
+        self.has_coupons = False  # a type that chronicles.py starts later
         self.is_stopping = threading.Event()
         number = cluster.addresses.index(address) + 1
         self.folder = cluster.folder / (f"client-{self.name}" if is_client else f"node-{number}")
@@ -97,6 +105,7 @@ class Node(Server):
         extras = {
             "data": cluster.objects, "diaries": cluster.setup.has_diaries, "client": is_client,
             "features": cluster.setup.has_features, "past": cluster.is_past,
+            "chronicles": cluster.setup.has_chronicles,
         }
         command = [version.program, config, address if is_client else journal]
         command += [name for name, is_set in extras.items() if is_set]
@@ -165,7 +174,7 @@ class Cluster:
         self.host = f"127.{200 + next(self.numbers)}.{process // 250 % 250}.{process % 250 + 1}"
         self.objects = OBJECTS if setup.has_data else ()
         self.types_count = 2 + len(self.objects) + setup.has_diaries
-        self.types_count += 2 * setup.has_features + 2 * setup.has_hosted
+        self.types_count += 2 * setup.has_features + 2 * setup.has_hosted + setup.has_chronicles
         self.is_past = False  # for processes that start from now on, like the next line
         self.keys = {}  # of casty.toml
         self.nodes = {}
@@ -173,6 +182,7 @@ class Cluster:
         self.replies = {}  # by note: a balance or an error for each account; None: no reply
         self.additions = {name: {} for name in self.objects}  # by note, see `Node.write`
         self.payments = Payments()
+        self.chronicles = Chronicles()
         self.remembered = []
         self.postgres = self.etcd = None
 
@@ -308,19 +318,21 @@ class Cluster:
         if not (status := self.any_status(address)):
             return None
         up = [each["address"] for each in status["members"] if each["status"] == "up"]
+        types = [each for each in status["shards"] if not each.get("is_dormant")]
+        has_coupons = any(each.has_coupons for each in self.nodes.values())
         owners = [
             sorted(host["address"] for host in each["hosts"] if host["shards"] > 0)
-            for each in status["shards"] if each["num_shards"] >= len(self.addresses)
+            for each in types if each["num_shards"] >= len(self.addresses)
         ]
-        copies = [each["copies"] for each in status["shards"] if each.get("copies")]
+        copies = [each["copies"] for each in types if each.get("copies")]
         needs_voters = self.setup.log == "raft" and len(self.nodes) == 3
         is_whole = (
             len(status["members"]) == len(self.nodes)
-            and len(status["shards"]) == self.types_count
+            and len(types) == self.types_count + has_coupons
             and all(each == sorted(self.nodes) for each in [sorted(up), *owners])
-            and len(copies) == (len(status["shards"]) if self.setup.journal == "files" else 0)
+            and len(copies) == (len(types) if self.setup.journal == "files" else 0)
             and all(len(row["stores"]) >= len(up) for each in copies for row in each["sets"])
-            and not any(each["moves"] for each in status["shards"])
+            and not any(each["moves"] for each in types)
             and status["leader"] in self.nodes
             # Until the third member votes, the cluster does not survive the loss of its leader.
             and (not needs_voters or all(each["votes"] for each in status["members"]))

@@ -4,7 +4,7 @@
 // `features` enable their commands. `past` sets the wall clock back. With `client`, the process is
 // a client with only the commands `features` and `hosted`, and JOURNAL is its seed. The last extras
 // may be `hosted RELEASE`, with the name of this build. All types then use the `storage` of the
-// node.
+// node. The extra `chronicles` enables its commands, and needs `hosted`.
 //
 // It prints one line for each line on its standard input, and leaves the cluster at its end.
 //
@@ -19,6 +19,8 @@
 //                 uses the features of dbd01e44, see feature_commands.hpp
 //   hosted COMMAND [WORD...]
 //                 uses the features of fe771399, see hosted_commands.hpp
+//   chronicles COMMAND [WORD...]
+//                 uses the features of b2a3626a, see chronicle_commands.hpp
 //   client SEED   reads an account through a new `cluster_client`; prints "done" or the error
 //   concurrent    turns on `concurrent_appends` in PostgreSQL
 #include <algorithm>
@@ -51,6 +53,10 @@
 #if __has_include("casty/persistence/entity.hpp")
 #define CASTY_SINCE_FE771399
 #include "hosted_commands.hpp"
+#endif
+#if __has_include("casty/runtime/local_worker.hpp")
+#define CASTY_SINCE_B2A3626A
+#include "chronicle_commands.hpp"
 #endif
 
 namespace {
@@ -88,6 +94,15 @@ bool has(const std::vector<std::string>& extras, const std::string& name) {
 }
 
 #ifdef CASTY_SINCE_DBD01E44
+casty::duration clock_lag_of([[maybe_unused]] const std::vector<std::string>& extras) {
+#ifdef CASTY_SINCE_B2A3626A
+  if (has(extras, "chronicles")) {
+    return bank::chronicle_clock_lag;
+  }
+#endif
+  return bank::clock_lag;
+}
+
 std::string use_features(bank::feature_commands& features, const std::string& line) {
   std::string command;
   std::string id;
@@ -183,6 +198,11 @@ class program {
       bank::host_wallets(node, extras.back());
     }
 #endif
+#ifdef CASTY_SINCE_B2A3626A
+    if (has(extras, "chronicles")) {
+      chronicles_.emplace(node, extras.back());
+    }
+#endif
 #ifdef CASTY_SINCE_DBD01E44
     if (has_features_) {
       const auto planner = [journal = journal_,
@@ -206,6 +226,12 @@ class program {
     std::string argument;
     std::string note;
     std::istringstream(line) >> command >> argument >> note;
+#ifdef CASTY_SINCE_B2A3626A
+    if (command == "chronicles" && chronicles_) {
+      std::istringstream words(line.substr(command.size()));
+      return chronicles_->run(words);
+    }
+#endif
 #ifdef CASTY_SINCE_DBD01E44
     if (command == "features" && features_) {
       return use_features(*features_, line);
@@ -306,6 +332,9 @@ class program {
 #ifdef CASTY_SINCE_DBD01E44
   std::optional<bank::feature_commands> features_;
 #endif
+#ifdef CASTY_SINCE_B2A3626A
+  std::optional<bank::chronicle_commands> chronicles_;
+#endif
 };
 
 #ifdef CASTY_SINCE_DBD01E44
@@ -340,7 +369,7 @@ void run(const std::vector<std::string>& arguments) {
   casty::configuration config = casty::load_config(arguments[0]);
 #ifdef CASTY_SINCE_DBD01E44
   config.cluster.client_secret = "only for clients";  // earlier releases refuse the key in a file
-  clock_lag_ns = has(extras, "past") ? bank::clock_lag.count() : 0;
+  clock_lag_ns = has(extras, "past") ? clock_lag_of(extras).count() : 0;
   if (has(extras, "client")) {
     run_client(casty::client_options_of(config), arguments[1], has(extras, "features"));
     return;

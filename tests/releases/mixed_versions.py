@@ -302,6 +302,28 @@ def use_hosted(cluster, earlier, current):
         cluster.check_all()
 
 
+def use_chronicles(cluster, earlier, current):
+    """A program with the features of 0.6 stays at level 8 without level_max, and rolls back."""
+    def harvest():
+        cluster.chronicles.harvest(cluster)
+        levels = {cluster.status(address)["required_level"] for address in cluster.addresses}
+        check(levels == {8}, f"the members require the levels {levels}")
+
+    first, second = (earlier, current) if cluster.setup.log == "raft" else (current, earlier)
+    with cluster:
+        cluster.start_all(first)
+        for old, new in ((first, second), (second, first)):
+            cluster.chronicles.plant(cluster)
+            cluster.roll(old, new)
+            harvest()
+
+        # After a crash of all nodes, the other release has only the stored data.
+        cluster.chronicles.plant(cluster)
+        cluster.restart_all(second)
+        harvest()
+        cluster.check_all()
+
+
 def main():
     casty, node, programs, meson, *compiler = sys.argv[1:]
     cases = {}
@@ -314,7 +336,7 @@ def main():
         if not setups:
             continue
         with release:
-            versions = Version(commit, release.mixed_node(), release.build), Version.current(node)
+            versions = Version.of(release), Version.current(node)
         for setup in setups:
             cluster = Cluster(setup, casty, programs, has_load=True)
             cases[f"{commit}/{setup}"] = functools.partial(mix, cluster, *versions)
@@ -336,6 +358,14 @@ def main():
                 cluster = Cluster(hosting, casty, programs, has_load=True)
                 case = functools.partial(use_hosted, cluster, *versions)
                 cases[f"{commit}/{setup}/hosted"] = case
+            if release.has_chronicles:
+                # With the features of 0.4, all types have the options that an export needs.
+                hosting = setup._replace(
+                    has_data=False, has_features=True, has_hosted=True, has_chronicles=True
+                )
+                cluster = Cluster(hosting, casty, programs, has_load=True)
+                case = functools.partial(use_chronicles, cluster, *versions)
+                cases[f"{commit}/{setup}/chronicles"] = case
             if (commit, setup.log) == ("49a5c924", "raft"):
                 cluster = Cluster(setup._replace(has_data=False, has_diaries=True), casty, programs)
                 case = functools.partial(use_messages, cluster, *versions)

@@ -3,8 +3,8 @@
 
 usage: record.py COMMIT FOLDER_OF_POSTGRES_PROGRAMS PART...
 
-The parts are journal, values, node, clusters, protocol, reference, signatures, schema_lock, ledger
-and ledger_nodes. Existing files are never replaced.
+The parts are journal, values, node, clusters, erasure, protocol, reference, signatures,
+schema_lock, ledger and ledger_nodes. Existing files are never replaced.
 """
 
 import contextlib
@@ -17,6 +17,7 @@ import sys
 import tempfile
 
 import stored_clusters
+import stored_erasure
 from mixed_cluster import Cluster, Version
 from release_build import CLUSTER, CORE, HERE, Release, run
 from signatures import signatures_in
@@ -58,12 +59,18 @@ def node(release, programs, folder):
 
 
 def clusters(release, programs, folder):
-    version = Version(release.commit, release.mixed_node(), release.build)
-    release.compile("tools/casty/casty:executable")
+    version, casty = Version.of(release), release.casty()
     for setup in stored_clusters.SETUPS:
-        setup = setup._replace(has_features=release.has_features, has_hosted=release.has_hosted)
-        with Cluster(setup, release.build / "tools/casty/casty", programs) as cluster:
+        setup = setup._replace(
+            has_features=release.has_features, has_hosted=release.has_hosted,
+            has_chronicles=release.has_chronicles,
+        )
+        with Cluster(setup, casty, programs) as cluster:
             stored_clusters.record(cluster, version, folder / str(setup))
+
+
+def erasure(release, programs, folder):
+    stored_erasure.record(release.casty(), release.erasing_node(), folder / "erasure.tar.xz")
 
 
 def protocol(release, programs, folder):
@@ -107,8 +114,8 @@ def ledger_nodes(release, programs, folder):
 
 def main():
     writers = (
-        journal, values, node, clusters, protocol, reference, signatures, schema_lock, ledger,
-        ledger_nodes,
+        journal, values, node, clusters, erasure, protocol, reference, signatures, schema_lock,
+        ledger, ledger_nodes,
     )
     parts = {each.__name__: each for each in writers}
     if len(sys.argv) < 4 or not set(sys.argv[3:]) <= set(parts):

@@ -60,6 +60,7 @@ class Release:
         self.has_data = commit not in ("1bf866f", "94109b0")  # also replicas, and stores of the log
         self.has_features = self.has_data and commit != "49a5c924"  # see feature_commands.hpp
         self.has_hosted = self.has_features and commit != "dbd01e44"  # see hosted_commands.hpp
+        self.has_chronicles = self.has_hosted and commit != "fe771399"  # chronicle_commands.hpp
         is_cached = self.has_data and [os.path.basename(each) for each in compiler] == CACHED
         self.options = OPTIONS + (TESTED_OPTIONS if is_cached else [])
         identity = run([*compiler, "--version"]) + shlex.join([*compiler, *self.options])
@@ -114,6 +115,13 @@ class Release:
     def mixed_node(self):
         libraries = ["casty-ddata", "casty-observe", *CLUSTER] if self.has_data else CLUSTER
         return self.program(["mixed_node.cpp", "bank.cpp"], libraries)
+
+    def casty(self):
+        self.compile("tools/casty/casty:executable")
+        return self.build / "tools/casty/casty"
+
+    def erasing_node(self):
+        return self.program(["erasing_node.cpp"], ["casty-observe", *CLUSTER])
 
     def object_of(self, source):
         inputs = [HERE / source, *sorted(HERE.glob("*.hpp"))]

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Removes types with the steps of docs/types.md, in files and in PostgreSQL, also with release 0.5.
-Also checks the offsets of projections against a real PostgreSQL server.
+"""Removes types with the steps of docs/types.md, in files and in PostgreSQL, also with an earlier
+release. Also checks the offsets of projections against a real PostgreSQL server.
 
-usage: retired_types.py CASTY RETIRING_NODE FOLDER_OF_POSTGRES MESON COMPILER...
+usage: retired_types.py COMMIT CASTY RETIRING_NODE FOLDER_OF_POSTGRES MESON COMPILER...
 """
 
 import os
@@ -100,7 +100,7 @@ class Database(PostgresServer):
         wait_until("the offset is stored", lambda: self.rows(query))
 
 
-class Retirement(ServiceTest):
+class RetirementTest(ServiceTest):
     earlier = postgres_programs = None
 
     def postgres(self):
@@ -122,6 +122,33 @@ class Retirement(ServiceTest):
         target.casty("cluster", "import", archive, *options)
         self.check_empty_return(target, self.program)
         target.kill()
+
+    def test_a_projection_continues_after_a_rollback_and_after_an_edited_event(self):
+        server = self.postgres()
+        shop = Shop(self, server.uri)
+
+        def restart_and_project(program):
+            shop.restart(["orders"], program)
+            shop.ask("add orders 0 text")
+            wait_until("the event is projected", lambda: shop.count("projected"))
+            return shop.count("resets")
+
+        programs = (self.program, self.earlier, self.program)
+        self.assertEqual([restart_and_project(each) for each in programs], [1, 0, 0])
+        server.rows(
+            """INSERT INTO casty.entities(id, name, last) VALUES(0, 'other', 1);
+               INSERT INTO casty.events(entity, sequence, type, bytes)
+                 SELECT 0, 1, min(id), 'before' FROM casty.types"""
+        )
+        server.await_offset()
+        shop.kill()
+        server.rows("UPDATE casty.events SET bytes = 'after' WHERE entity = 0")
+
+        self.assertEqual(restart_and_project(self.program), 0)
+
+
+class WithRelease05(RetirementTest):
+    """Also has the tests that need no earlier release."""
 
     def test_a_drop_in_files_waits_for_the_update_and_allows_a_rollback(self):
         shop = Shop(self, nodes=3).start(self.earlier).fill()
@@ -252,36 +279,66 @@ class Retirement(ServiceTest):
 
         wait_until("the projection begins again", lambda: shop.count("resets") == 2)
 
-    def test_a_projection_continues_after_a_rollback_and_after_an_edited_event(self):
-        server = self.postgres()
-        shop = Shop(self, server.uri)
 
-        def restart_and_project(program):
-            shop.restart(["orders"], program)
-            shop.ask("add orders 0 text")
-            wait_until("the event is projected", lambda: shop.count("projected"))
-            return shop.count("resets")
+class SinceRelease06(RetirementTest):
+    """The release has dormant types and drops, too."""
 
-        programs = (self.program, self.earlier, self.program)
-        self.assertEqual([restart_and_project(each) for each in programs], [1, 0, 0])
-        server.rows(
-            """INSERT INTO casty.entities(id, name, last) VALUES(0, 'other', 1);
-               INSERT INTO casty.events(entity, sequence, type, bytes)
-                 SELECT 0, 1, min(id), 'before' FROM casty.types"""
-        )
-        server.await_offset()
+    def drop_in_mixed_cluster(self, dropping, other):
+        """The first node runs the drop, and the other program then finds the types empty."""
+        shop = Shop(self, nodes=3).start(other).fill()
+        shop.stop()
+        shop.arguments = ["orders"]
+        shop.start_node(0, dropping)
+        shop.start(other, [1, 2]).await_dormancy()
+
+        shop.drop()
+
+        shop.restart(["orders"], other)
+        shop.casty("cluster", "export", "next")
+        self.check_empty_return(shop, other)
         shop.kill()
-        server.rows("UPDATE casty.events SET bytes = 'after' WHERE entity = 0")
+        self.check_restore("next")
 
-        self.assertEqual(restart_and_project(self.program), 0)
+    def test_a_current_node_drops_a_type_from_the_files_of_the_release(self):
+        self.drop_in_mixed_cluster(self.program, self.earlier)
+
+    def test_a_node_of_the_release_drops_a_type_from_current_files(self):
+        self.drop_in_mixed_cluster(self.earlier, self.program)
+
+    def test_a_dormant_type_keeps_its_data_in_an_update_and_a_rollback(self):
+        shop = Shop(self).start(self.earlier).fill()
+
+        for dormant_in, hosted_by in ((self.earlier, self.program), (self.program, self.earlier)):
+            shop.restart(["orders"], dormant_in)
+            shop.await_dormancy()
+            shop.restart(["orders"], hosted_by)
+            shop.await_dormancy()
+            shop.restart(["orders", *RETIRED], hosted_by)
+
+            self.assertEqual(shop.texts("coupons"), [SECRET] * 8)
+            wait_until("the remembered tills start", lambda: shop.count("tills") == 8)
+
+    def test_the_script_refuses_a_type_that_the_release_runs_and_deletes_it_later(self):
+        server = self.postgres()
+        shop = Shop(self, server.uri).start(self.earlier).fill()
+        self.assertIn("in use", server.script("coupons", "confirm=yes", status=3))
+        shop.restart(["orders"])
+        shop.await_dormancy()
+
+        self.assertIn("Deleted 8 entities", server.script("coupons", "confirm=yes"))
+        server.script("tills", "confirm=yes")
+        shop.drop()
+
+        self.check_empty_return(shop, self.earlier)
 
 
 def main():
-    tool, program, Retirement.postgres_programs, meson, *compiler = sys.argv[1:]
-    Retirement.tool, Retirement.program = os.path.abspath(tool), os.path.abspath(program)
-    with Release("fe771399", compiler, [meson]) as release:
-        Retirement.earlier = release.program(["retiring_node.cpp"], ["casty-observe", *CLUSTER])
-    unittest.main(argv=sys.argv[:1], verbosity=2)
+    commit, tool, program, RetirementTest.postgres_programs, meson, *compiler = sys.argv[1:]
+    RetirementTest.tool, RetirementTest.program = os.path.abspath(tool), os.path.abspath(program)
+    with Release(commit, compiler, [meson]) as release:
+        RetirementTest.earlier = release.program(["retiring_node.cpp"], ["casty-observe", *CLUSTER])
+    tests = SinceRelease06 if release.has_chronicles else WithRelease05
+    unittest.main(argv=sys.argv[:1], defaultTest=tests.__name__, verbosity=2)
 
 
 if __name__ == "__main__":

@@ -9,6 +9,7 @@ import json
 import sys
 
 import features
+from chronicles import Chronicles
 from hosted import Payments
 from mixed_cluster import Cluster, Etcd, Setup, Version
 from processes import check, run_together
@@ -36,11 +37,18 @@ def fill(cluster, version):
     # The second cluster leaves a second claim, or a second list of stores.
     cluster.form_again(version)
     write_on_each_node(cluster, "b")
+    if cluster.setup.has_chronicles:
+        cluster.chronicles.plant(cluster)
     write_on_each_node(cluster, "c")
     for name in cluster.objects:
         cluster.any_node().run(f"{name} occupy")
     if cluster.setup.has_hosted:
-        cluster.payments.plant(cluster, "expiring")
+        # An old call waits for up to five minutes if its first attempt after the start is lost.
+        # So only the clusters of 0.5 have open calls; mixed_versions.py checks the later releases.
+        if cluster.setup.has_chronicles:
+            cluster.payments.plant_without_calls(cluster)
+        else:
+            cluster.payments.plant(cluster, "expiring")
     if cluster.setup.has_features:
         features.plant(cluster)
         features.export_archive(cluster, cluster.folder / "cluster.archive")
@@ -69,6 +77,8 @@ def record(cluster, version, folder):
     }
     if cluster.setup.has_hosted:
         history["payments"] = vars(cluster.payments)
+    if cluster.setup.has_chronicles:
+        history["chronicles"] = vars(cluster.chronicles)
     (folder / "history.json").write_text(json.dumps(history) + "\n")
     if cluster.setup.journal == "files":
         pack(cluster.folder, "node-?/**/*", folder / "nodes.tar.xz")
@@ -98,13 +108,15 @@ def history_in(folder):
 
 def cluster_with(history, setup, casty, programs):
     setup = setup._replace(
-        has_features=history.get("has_features", False), has_hosted="payments" in history
+        has_features=history.get("has_features", False), has_hosted="payments" in history,
+        has_chronicles="chronicles" in history,
     )
     cluster = Cluster(setup, casty, programs)
     cluster.remembered = history["remembered"]
     cluster.replies = history["replies"]
     cluster.additions = history["additions"]
     cluster.payments = Payments(**history.get("payments", {}))
+    cluster.chronicles = Chronicles(**history.get("chronicles", {}))
     return cluster
 
 
@@ -118,6 +130,8 @@ def import_from(folder, cluster, version):
         features.harvest(cluster, [], has_offsets=False)
         if cluster.setup.has_hosted:
             cluster.payments.harvest(cluster)
+        if cluster.setup.has_chronicles:
+            cluster.chronicles.harvest(cluster)
         cluster.check_all()
 
 
@@ -150,6 +164,8 @@ def continue_from(folder, cluster, version, keeps_log):
             check(level == expected, f"the cluster requires level {level}")
         if cluster.setup.has_hosted:
             cluster.payments.harvest(cluster)
+        if cluster.setup.has_chronicles:
+            cluster.chronicles.harvest(cluster)
         cluster.check_all()
         if cluster.postgres:
             layout, claims = cluster.sql("SELECT version FROM casty.layout"), cluster.sql(CLAIMS)

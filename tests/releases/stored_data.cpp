@@ -113,6 +113,24 @@ TEST_CASE("releases/stored_data: a journal has all its entities, events and snap
   });
 }
 
+TEST_CASE("releases/stored_data: events have the commit times of b2a3626a, and earlier ones none") {
+  // The values of the column `committed_at`, by the file of the journal.
+  const std::map<std::string, std::int64_t> seconds = {{"b2a3626a/journal.sqlite", 1'799'054'155},
+                                                       {"b2a3626a/journal.sql", 1'799'054'156}};
+  for_each_journal("journal", [&](const std::string& place, const std::filesystem::path& original) {
+    blocking_journal journal(bank::open_journal(place));
+    const auto found = seconds.find(original.parent_path().filename() / original.filename());
+    casty::commit_time expected;
+    if (found != seconds.end()) {
+      expected = std::chrono::sys_seconds(std::chrono::seconds(found->second));
+    }
+
+    const std::vector<casty::stored_value> events = journal.load("alice", 8).events;
+
+    CHECK(std::ranges::count(events, expected, &casty::stored_value::time) == 3);
+  });
+}
+
 TEST_CASE("releases/stored_data: entities recover from a journal, and continue it") {
   for_each_journal("journal", [](const std::string& place, const auto& /*original*/) {
     blocking_journal journal(bank::open_journal(place));
@@ -228,7 +246,7 @@ TEST_CASE("releases/stored_data: log records and checkpoints restore each kind o
 #endif
 
 TEST_CASE("releases/stored_data: the references since 49a5c924 load") {
-  for (const std::string release : {"49a5c924", "dbd01e44", "fe771399"}) {
+  for (const std::string release : {"49a5c924", "dbd01e44", "fe771399", "b2a3626a"}) {
     const casty::configuration loaded =
         casty::load_config(support::source_path("tests/releases/" + release + "/reference.toml"));
 
@@ -260,18 +278,29 @@ TEST_CASE("releases/stored_data: the checksums of fe771399 reveal a changed even
   CHECK(journal.load("bob", 0).events.size() == 2);
 }
 
+casty::wire::compatibility worst_verdict(const std::string& lock) {
+  const auto findings = casty::wire::check_lock<bank::SentByWallets, bank::StoredByWallets>(lock);
+  REQUIRE_FALSE(findings.empty());
+  return std::ranges::max(findings, {}, &casty::wire::lock_finding::verdict).verdict;
+}
+
 TEST_CASE("releases/stored_data: the schema lock of fe771399 fits, and its names count") {
   namespace wire = casty::wire;
-  const auto worst_verdict = [](const std::string& lock) {
-    const auto findings = wire::check_lock<bank::SentByWallets, bank::StoredByWallets>(lock);
-    REQUIRE_FALSE(findings.empty());
-    return std::ranges::max(findings, {}, &wire::lock_finding::verdict).verdict;
-  };
   const std::string lock = file_of_0_5("schema.lock");
   const std::string swapped = replaced(lock, "note call_key", "call_key note");
 
   CHECK(worst_verdict(lock) == wire::compatibility::same);
   CHECK(worst_verdict(swapped) == wire::compatibility::broken);
+}
+
+TEST_CASE("releases/stored_data: the schema lock of b2a3626a fits, and its traits count") {
+  namespace wire = casty::wire;
+  const std::string lock =
+      support::folder::text_of(support::source_path("tests/releases/b2a3626a/schema.lock"));
+  const std::string with_multiset = replaced(lock, "@3 unique", "@3 multi");
+
+  CHECK(worst_verdict(lock) == wire::compatibility::same);
+  CHECK(worst_verdict(with_multiset) == wire::compatibility::broken);
 }
 
 TEST_CASE("releases/stored_data: records of exactly_once requests are read and written again") {
