@@ -115,10 +115,10 @@ struct cluster_options {
   /// The most clients of the cluster at a time, up to 1,000. The value of the leader applies.
   std::uint32_t clients_max = 1000;
 
-  /// Keeps a rollback possible: 6 to release 0.3, 7 to 0.4, 8 to 0.5, and 9 to 0.6. While any
-  /// member has this option, the first use of a later feature fails with `unavailable`, or with
-  /// `timeout` if casty retries the request. Set it on all nodes. It does not lower a level that
-  /// the cluster already requires. Empty: a first use raises the level.
+  /// Keeps a rollback possible: 6 to release 0.3, 7 to 0.4, 8 to 0.5, 9 to 0.6, and 10 to 0.7.
+  /// While any member has this option, the first use of a later feature fails with `unavailable`,
+  /// or with `timeout` if casty retries the request. Set it on all nodes. It does not lower a level
+  /// that the cluster already requires. Empty: a first use raises the level.
   std::optional<std::uint32_t> level_max = {};
   /// With false, this node refuses `entity_ref::erase` of a `cluster_client`. Set it on all nodes.
   bool clients_may_erase = true;
