@@ -261,12 +261,30 @@ if is_variable('casty_cluster_dep')
     suite: 'bench',
     timeout: 300,
   )
+  # It replaces functions of the C library that sanitizers replace, too.
+  if get_option('b_sanitize') == 'none'
+    main_paths = executable(
+      'bench_main_paths',
+      'instructions/main_paths.cpp',
+      'support/slow_clock.cpp',
+      cpp_args: casty_warnings,
+      dependencies: [cluster_dep, cpp.find_library('dl', required: false)],
+    )
+    test(
+      'bench run counts',
+      python,
+      args: [files('run'), 'counts', '--build', meson.project_build_root(), '--tiny'],
+      depends: main_paths,
+      suite: 'bench',
+      timeout: 600,
+    )
+  endif
   # Without `job_instructions`: on a busy machine, nodes under callgrind lose their member leases.
   test(
-    'bench run counts',
+    'bench run goal_counts',
     python,
     args: [
-      files('run'), 'counts',
+      files('run'), 'goal_counts',
       '--build', meson.project_build_root(), '--tiny', '--filter', 'actors|job_calls',
     ],
     depends: [bench_instructions, replication_programs],
@@ -309,6 +327,7 @@ if is_variable('casty_cluster_dep')
 endif
 
 test('bench goals', python, args: files('support/goals_test.py'), suite: 'bench')
+test('bench limits', python, args: files('support/limits_test.py'), suite: 'bench')
 test('bench interruption', python, args: files('support/interruption_test.py'), suite: 'bench')
 needs_test = [files('support/needs_test.py'), meson.project_build_root()]
 test('bench needs', python, args: [needs_test, 'Selection'], suite: 'bench', timeout: 120)

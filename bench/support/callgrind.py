@@ -16,6 +16,9 @@ class Profile:
 
     instructions: collections.Counter[str] = dataclasses.field(default_factory=collections.Counter)
     calls: collections.Counter[str] = dataclasses.field(default_factory=collections.Counter)
+    # By caller and callee: the instructions of these calls, with all further callees.
+    inclusive: collections.Counter[tuple[str, str]] = dataclasses.field(
+        default_factory=collections.Counter)
 
     def read(self, dump: Iterable[str]) -> None:
         function, callee, previous = "", "", ""
@@ -27,8 +30,12 @@ class Profile:
                 callee = value
             elif key == "calls":
                 self.calls[callee] += int(value.split()[0])
-            elif line and line[0] in "0123456789+-*" and previous != "calls":
-                self.instructions[function] += sum(map(int, line.split()[1:]))
+            elif line and line[0] in "0123456789+-*":
+                count = sum(map(int, line.split()[1:]))
+                if previous == "calls":
+                    self.inclusive[function, callee] += count
+                else:
+                    self.instructions[function] += count
             previous = key
 
 

@@ -1,4 +1,4 @@
-"""Counts instructions, allocations and system calls. See bench/README.md."""
+"""The suite `goal_counts`: instructions, allocations and system calls. See bench/README.md."""
 
 import argparse
 import dataclasses
@@ -81,7 +81,7 @@ PARTS = {
 
 def selected(options: argparse.Namespace) -> list[str]:
     """The suite `goals` includes the part `actors`, unless a filter selects its benchmarks."""
-    if "counts" not in options.suites:
+    if "goal_counts" not in options.suites:
         return ["actors"] if "goals" in options.suites and not options.filter else []
     return [name for name in PARTS if re.search(options.filter or "", name)]
 
@@ -103,13 +103,13 @@ def take(options: argparse.Namespace) -> tuple[list[Figure], list[str]]:
     figures, failed = [], []
     for name in selected(options):
         if reason := obstacle(PARTS[name], options.build):
-            say(f"counts: {name}: not measured, {reason}")
+            say(f"goal_counts: {name}: not measured, {reason}")
             continue
-        say(f"counts: {name}")
+        say(f"goal_counts: {name}")
         try:
             figures += [Figure(suite="counts", name=figure, unit="", values=[count])
                         for figure, count in PARTS[name].count(options).items()]
         except RuntimeError as problem:
-            say(f"bench/run: counts: {name}: {problem}")
+            say(f"bench/run: goal_counts: {name}: {problem}")
             failed.append(f"counts/{name}")
     return figures, failed

@@ -6,7 +6,8 @@ import re
 import shutil
 from collections.abc import Iterator
 
-from support import aged, counts, data, failures, increments, ledger, names, overload, service, web
+from support import aged, counts, data, failures, increments, ledger, limits, names, overload
+from support import service, web
 
 
 @dataclasses.dataclass(frozen=True)
@@ -82,8 +83,11 @@ def of_suite(suite: str, options: argparse.Namespace) -> Iterator[Need]:
     if suite == "goals":
         yield from of_suite("micro", options)
         yield from of_suite("savina", options)
-        yield from of_suite("counts", options)
+        yield from of_suite("goal_counts", options)
     elif suite == "counts":
+        if limits.selected(options.filter):
+            yield from (program("main_paths"), Need(packages=("valgrind",)))
+    elif suite == "goal_counts":
         for part in (counts.PARTS[name] for name in counts.selected(options)):
             yield program(part.program)
             yield Need(packages=(OF_TOOLS[part.tool],))

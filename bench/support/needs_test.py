@@ -50,6 +50,7 @@ class Selection(unittest.TestCase):
             ("service --filter job", "service_node", NONE),
             ("replication", "counter_node", POSTGRES),
             ("replication --filter sqlite", "counter_node", NONE),
+            ("counts", "main_paths", {"valgrind"}),
             ("data", "data_node", NONE),
             ("catch_up", "counter_node", NONE),
             ("overload", "overload_node", NONE),
@@ -69,8 +70,8 @@ class Selection(unittest.TestCase):
             self.assertLess(POSTGRES, needed("package", f"http --npm {folder}"))
 
     def test_counts_need_only_the_tools_of_their_parts(self) -> None:
-        for arguments, tools in (("counts", {"valgrind", "linux-perf"}),
-                                 ("counts --filter actors", {"valgrind"})):
+        for arguments, tools in (("goal_counts", {"valgrind", "linux-perf"}),
+                                 ("goal_counts --filter actors", {"valgrind"})):
             self.assertEqual(needed("package", arguments), {"libbenchmark-dev"} | tools)
         self.assertIn("bench/bench_instructions", needed("target", "goals"))
 
