@@ -1,7 +1,13 @@
-// Measures messages and asks to an entity, beside those to a plain actor: on the same node, and on
-// another one. Also measures an ask and a `put` of a client, beside a member without shards.
+// Measures messages and asks to an entity, beside those to a plain actor: to sharded and hosted
+// entities on the same node, and to sharded ones on another node. Also measures an ask and a `put`
+// of a client, beside a member without shards.
+#include <algorithm>
+#include <utility>
+#include <vector>
+
 #include "casty/cluster.hpp"
 #include "casty/ddata.hpp"
+#include "casty/persistence.hpp"
 #include "support/meter.hpp"
 #include "support/other_process.hpp"
 
@@ -13,6 +19,7 @@ struct Get {
   casty::reply_to<std::int64_t> reply;
 };
 struct Sink : casty::protocol<Item, Get> {};
+struct Stored {};
 
 namespace {
 
@@ -35,6 +42,19 @@ casty::behavior<Sink> sink(flood& items) {
         m.reply.tell(m.number + 1);
         return behaviors::same;
       });
+}
+
+// No command stores an event, so the time is that of the way to the entity and back.
+auto hosted_sink(flood& items) {
+  return behaviors::entity(std::int64_t{0},
+                           casty::on_event<Stored>([](std::int64_t&, const Stored&) {}),
+                           casty::on_command<Sink>(
+                               [&items](const Item&) {
+                                 if (--items.left == 0) {
+                                   items.lap.end();
+                                 }
+                               },
+                               [](const Get& m) { return m.number + 1; }));
 }
 
 struct Start {
@@ -91,40 +111,92 @@ casty::cluster_options node_options() {
   return options;
 }
 
-template <class Make>
-void measure(benchmark::State& state, const Make& make_client) {
-  flood items;
-  casty::clustered_actor_system node(node_options());
-  const casty::actor_ref<Client> client = node.spawn(make_client(node, items));
-  bench::measure(state, 1, 1'000'000, [&](std::int64_t count) {
-    return node.ask<Start>(client, count).within(bench::timeout_max).get();
-  });
-}
+enum class operation : std::uint8_t { tell, ask };
+enum class entity_form : std::uint8_t { sharded, hosted };
 
-auto plain(casty::clustered_actor_system& node, flood& items) { return node.spawn(sink(items)); }
-auto entity(casty::clustered_actor_system& node, flood& items) {
-  const auto entities =
-      node.spawn(behaviors::sharded([&items](const std::string&) { return sink(items); }), "sinks");
-  (void)node.ask<Get>(entities["one"], 1).get();  // starts it
+casty::entity_ref<Sink> start_entity(casty::clustered_actor_system& node, flood& items,
+                                     entity_form form) {
+  static constexpr casty::entity_type<Sink> sinks("sinks");
+  const casty::sharded_ref<Sink> entities =
+      form == entity_form::hosted
+          ? node.host(sinks, hosted_sink(items))
+          : node.spawn(behaviors::sharded([&items](const std::string&) { return sink(items); }),
+                       "sinks");
+  node.started();
+  (void)node.ask<Get>(entities["one"], 1).within(bench::timeout_max).get();
   return entities["one"];
 }
 
-void tell_actor(benchmark::State& state) {
-  measure(state, [](auto& node, flood& items) { return sender(items, plain(node, items)); });
+double median(std::vector<double> values) {
+  std::ranges::sort(values);
+  return values[values.size() / 2];
 }
-BENCHMARK(tell_actor)->Apply(bench::nanoseconds);
-void tell_entity(benchmark::State& state) {
-  measure(state, [](auto& node, flood& items) { return sender(items, entity(node, items)); });
+
+// Runs to a plain actor and to the entity alternate on one node, so a change of the machine's speed
+// affects both. The counter `over_plain` is the median of the ratios of these pairs.
+void beside_plain_actor(benchmark::State& state, operation measured, entity_form form) {
+  const int pairs = bench::is_tiny() ? 1 : 5;
+  const std::int64_t count = bench::is_tiny() ? 100 : 20'000;
+  const std::int64_t plain_count = 5 * count;  // so that both runs take a similar time
+
+  flood items;
+  casty::cluster_options options = node_options();
+  options.workers = static_cast<unsigned>(state.range(0));
+  options.storage = "memory";
+  casty::clustered_actor_system node(options);
+  const auto client_of = [&](const auto& to) {
+    return node.spawn(measured == operation::tell ? sender(items, to) : asker(items, to));
+  };
+  const auto to_entity = client_of(start_entity(node, items, form));
+  const auto to_plain = client_of(node.spawn(sink(items)));
+  const auto run = [&](const casty::actor_ref<Client>& client, std::int64_t operations) {
+    const bench::cost spent = node.ask<Start>(client, operations).within(bench::timeout_max).get();
+    return std::pair(static_cast<double>(spent.nanoseconds) / static_cast<double>(operations),
+                     static_cast<double>(spent.allocations) / static_cast<double>(operations));
+  };
+
+  // The pools grow, and the actors find their workers.
+  (void)run(to_plain, plain_count);
+  (void)run(to_entity, count);
+  while (state.KeepRunning()) {
+    std::vector<double> times;
+    std::vector<double> plain_times;
+    std::vector<double> ratios;
+    std::vector<double> allocations;
+    for (int pair = 0; pair < pairs; ++pair) {
+      plain_times.push_back(run(to_plain, plain_count).first);
+      const auto [time, allocated] = run(to_entity, count);
+      times.push_back(time);
+      ratios.push_back(time / plain_times.back());
+      allocations.push_back(allocated);
+    }
+    state.SetIterationTime(median(times) * 1e-9);
+    state.counters["plain"] = median(plain_times);
+    state.counters["over_plain"] = median(ratios);
+    state.counters["allocations"] = median(allocations);
+  }
 }
-BENCHMARK(tell_entity)->Apply(bench::nanoseconds);
-void ask_actor(benchmark::State& state) {
-  measure(state, [](auto& node, flood& items) { return asker(items, plain(node, items)); });
+
+void on_one_worker_and_two(benchmark::internal::Benchmark* bench) {
+  bench::nanoseconds(bench->ArgName("workers")->Arg(1)->Arg(2)->Iterations(1));
 }
-BENCHMARK(ask_actor)->Apply(bench::nanoseconds);
-void ask_entity(benchmark::State& state) {
-  measure(state, [](auto& node, flood& items) { return asker(items, entity(node, items)); });
+
+void tell_sharded(benchmark::State& state) {
+  beside_plain_actor(state, operation::tell, entity_form::sharded);
 }
-BENCHMARK(ask_entity)->Apply(bench::nanoseconds);
+BENCHMARK(tell_sharded)->Apply(on_one_worker_and_two);
+void ask_sharded(benchmark::State& state) {
+  beside_plain_actor(state, operation::ask, entity_form::sharded);
+}
+BENCHMARK(ask_sharded)->Apply(on_one_worker_and_two);
+void tell_hosted(benchmark::State& state) {
+  beside_plain_actor(state, operation::tell, entity_form::hosted);
+}
+BENCHMARK(tell_hosted)->Apply(on_one_worker_and_two);
+void ask_hosted(benchmark::State& state) {
+  beside_plain_actor(state, operation::ask, entity_form::hosted);
+}
+BENCHMARK(ask_hosted)->Apply(on_one_worker_and_two);
 
 auto open_entities(casty::clustered_actor_system& node, flood& items) {
   return node.spawn(

@@ -29,6 +29,8 @@ COUNTERS = {
     "percent": "%",
     "L": "ns",
     "in_L": "L",
+    "plain": "ns",
+    "over_plain": "x",
     "speedup": "x",
     "slowdown": "x",
     "connect": "ms",

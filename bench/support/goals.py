@@ -17,6 +17,7 @@ PATH = "Messages on one worker"
 CORES = "Two cores; L is the time in which a cache line moves between them"
 SCALING = "Time on two workers, relative to one"
 FAR = "Two processes"
+LOCAL_ENTITIES = "Time of an entity on the same node, relative to a plain actor"
 ENTITIES = "Sharded entities, relative to plain actors"
 CLIENTS = "A client, relative to a member without shards"
 SIMULATED = "Simulated clusters"
@@ -147,11 +148,15 @@ def two_processes() -> Iterator[Goal]:
     yield Goal(FAR, "bare TCP, one way", "bare_tcp_tell")
 
 
+def local_entities() -> Iterator[Goal]:
+    for operation, form, limit in (("tell", "sharded", 3), ("ask", "sharded", 2.5),
+                                   ("tell", "hosted", 6), ("ask", "hosted", 32)):
+        for workers in (1, 2):
+            yield Goal(LOCAL_ENTITIES, f"{operation} to a {form} entity, {workers} w",
+                       f"{operation}_{form}/workers:{workers}/over_plain", limit, unit="x")
+
+
 def entities() -> Iterator[Goal]:
-    # The message also passes the actor of its shard, which finds the entity.
-    for operation, limit in (("tell", 2.3), ("ask", 1.65)):
-        yield Goal(ENTITIES, f"{operation} on the same node", f"{operation}_entity", limit,
-                   over=f"{operation}_actor", unit="x")
     yield Goal(ENTITIES, "ask on another node", "ask_remote_entity", 1.2, over="ask_remote_actor",
                unit="x")
     for operation, of_member in (("ask", "ask_remote_entity"), ("put", "put_of_member")):
@@ -476,8 +481,8 @@ def beside_rivals() -> Iterator[Goal]:
 def all_goals() -> list[Goal]:
     """The goals of the suite `goals`."""
     return [*instructions(), *message_path(), *aged(), *two_cores(), *scaling(), *two_processes(),
-            *entities(), *simulated(), *bytes_and_journals(), *linear_time(), *build_cost(),
-            *beside_rivals()]
+            *local_entities(), *entities(), *simulated(), *bytes_and_journals(), *linear_time(),
+            *build_cost(), *beside_rivals()]
 
 
 def of_all_suites() -> list[list[Goal]]:

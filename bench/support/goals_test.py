@@ -19,7 +19,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "bench"))
 
 from support import aged, aged_cluster, callgrind, counts, failures, figures, goals, increments
-from support import ledger, plot, servers, stores, verdicts, web
+from support import ledger, names, plot, servers, stores, verdicts, web
 
 RATES = {"caf": 10, "erlang": 3}
 
@@ -129,6 +129,14 @@ class Goals(unittest.TestCase):
                              "missed")
         goal = goal_of(goals.scaling, "counting/workers:2")
         self.assertEqual(judge(goal, {goal.bench: [120], goal.over: [100]})["verdict"], "met")
+
+    def test_each_way_to_a_local_entity_has_its_goal_on_one_worker_and_on_two(self):
+        limits = {"tell_sharded": 3, "ask_sharded": 2.5, "tell_hosted": 6, "ask_hosted": 32}
+        expected = {f"{name}/workers:{workers}": limit
+                    for name, limit in limits.items() for workers in (1, 2)}
+        self.assertEqual({goal.bench: goal.at_most for goal in goals.local_entities()},
+                         {f"{name}/over_plain": limit for name, limit in expected.items()})
+        self.assertLess(set(expected), set(names.benchmarks()["micro/entities"]))
 
     def test_http_must_be_ten_times_tuned_restate_and_three_times_postgres(self):
         goal = goal_of(goals.web, "http/job")
