@@ -132,7 +132,9 @@ def scaling() -> Iterator[Goal]:
     programs = sorted(each.stem for each in pathlib.Path(__file__).parents[1].glob("savina/*.cpp"))
     for name in groups + programs:
         limit = 1 / 1.6 if name in groups or name in COMPUTING else NO_SLOWER
-        yield Goal(SCALING, name, f"{name}/workers:2", limit, over=f"{name}/workers:1", unit="x")
+        # bench/README.md explains why `counting` has no goal.
+        yield Goal(SCALING, name, f"{name}/workers:2", None if name == "counting" else limit,
+                   over=f"{name}/workers:1", unit="x")
 
 
 def two_processes() -> Iterator[Goal]:

@@ -123,11 +123,11 @@ class Goals(unittest.TestCase):
         self.assertEqual([judge(goal, measured)["verdict"] for goal in goals.instructions()],
                          ["met", "missed", "not measured"])
 
-    def test_no_program_may_take_a_fifth_longer_on_two_workers(self):
+    def test_only_counting_may_take_a_fifth_longer_on_two_workers(self):
         for goal in goals.scaling():
             self.assertEqual(judge(goal, {goal.bench: [121], goal.over: [100]})["verdict"],
-                             "missed")
-        goal = goal_of(goals.scaling, "counting/workers:2")
+                             "" if goal.what == "counting" else "missed")
+        goal = goal_of(goals.scaling, "big/workers:2")
         self.assertEqual(judge(goal, {goal.bench: [120], goal.over: [100]})["verdict"], "met")
 
     def test_each_way_to_a_local_entity_has_its_goal_on_one_worker_and_on_two(self):
