@@ -126,6 +126,7 @@ def of_casty(options, suites, aged=()):
     figures, failed = [], []
     for number, (suite, program) in enumerate(found, start=1):
         say(f"[{number}/{len(found)}] {program.name}{' --aged' if aged else ''}")
+        options.probe.sample()
         try:
             figures += of_program(suite, program, options, bool(aged))
         except Failed as problem:
@@ -174,6 +175,7 @@ def of_rivals(options, headers=False):
                 say(f"{RIVAL_NAMES[rival]}: not measured, it is not installed")
                 break
             say(f"{RIVAL_NAMES[rival]}, workers: {workers}")
+            options.probe.sample()
             try:
                 found[rival] = (found[rival] or {}) | lines_of(run(command))
             except Failed as problem:

@@ -280,6 +280,7 @@ def take(options: argparse.Namespace) -> tuple[list[Figure], dict[str, Any], lis
     failed = []
     for part in (each for each in PARTS if re.search(options.filter or "", each.__name__)):
         say(f"service: {part.__name__}")
+        options.probe.sample()
         try:
             with Session(options) as session:
                 for store, measured in part(session).items():
