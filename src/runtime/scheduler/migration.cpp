@@ -32,6 +32,7 @@
 #include "runtime/actor/timers.hpp"
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
+#include "runtime/scheduler/long_turns.hpp"
 #include "runtime/scheduler/placement_plan.hpp"
 #include "runtime/scheduler/worker_pool.hpp"
 
@@ -45,9 +46,6 @@ constexpr std::int64_t worthwhile_turn_ns = 2'000;
 // Turns must be long in this number of consecutive rounds: a single round may be long because its
 // thread did not run.
 constexpr unsigned worthwhile_rounds = 3;
-// After a longer round, actors leave at once. Shorter rounds are common while other processes use
-// the same core.
-constexpr std::int64_t unfair_round_ns = 5'000'000;
 // The most actors that leave together because of a long turn. If more wait, half of them leave.
 constexpr unsigned leave_together_max = 16;
 // The most idle actors that leave because of a long turn.
@@ -60,23 +58,8 @@ constexpr std::int64_t short_round_ns = 50'000;
 constexpr unsigned checked_actors_max = 8192;
 constexpr unsigned rounds_without = 64;
 
-// The last long rounds of a worker, as far as the same actor has ended them. A round is also long
-// if its thread did not run, but that rarely hits the same actor for long.
-class long_round_series {
- public:
-  // True if the actor will probably have another long message.
-  [[nodiscard]] bool add(const cell* actor, std::int64_t round_ns) noexcept {
-    const bool is_repeated = std::exchange(actor_, actor) == actor;
-    total_ns_ = round_ns + (is_repeated ? total_ns_ : 0);
-    return is_repeated && total_ns_ >= 10 * unfair_round_ns;
-  }
-
- private:
-  const cell* actor_ = nullptr;  // to be compared only
-  std::int64_t total_ns_ = 0;
-};
-
 constinit thread_local long_round_series own_long_rounds;
+constinit thread_local job_detector own_jobs;
 constinit thread_local std::uint64_t own_counted_messages = 0;
 constinit thread_local unsigned own_rounds_until_count = 0;
 
@@ -173,6 +156,9 @@ void worker::balance_load(std::int64_t spent, unsigned turns) noexcept {
   if (has_requested_work_ && (shutting_down || !runnable_.empty())) {
     withdraw_request();
   }
+  if (dealt_job_ != nullptr) [[unlikely]] {
+    deal_jobs();
+  }
   const std::uint64_t messages = arrived + exchanged.sent;
   const std::uint64_t new_messages = messages - std::exchange(own_counted_messages, messages);
   if (turns == 0) {
@@ -184,10 +170,14 @@ void worker::balance_load(std::int64_t spent, unsigned turns) noexcept {
     turns_a_round_ = std::min(turns_a_round_ * 2, turns_a_round_max);
   }
   heavy_rounds_ = is_heavy(*this, spent, turns, new_messages) ? heavy_rounds_ + 1 : 0;
+  const bool is_long = spent > unfair_round_ns && last_interrupted_ != nullptr;
   const bool is_unfair =
-      spent > unfair_round_ns && last_interrupted_ != nullptr &&
-      (own_long_rounds.add(last_interrupted_, spent) || is_runnable(last_interrupted_));
+      is_long && (own_long_rounds.add(last_interrupted_, spent) || is_runnable(last_interrupted_));
   store(has_long_turns_, is_unfair);
+  if (own_jobs.is_job(is_long ? stats.handling : nullptr, spent) && use == worker_use::actors) {
+    dealt_job_ = stats.handling;
+    deal_jobs();
+  }
   if ((heavy_rounds_ < worthwhile_rounds && !is_unfair) || use != worker_use::actors ||
       shutting_down || migration_target_ != nullptr ||
       pool_of(system).workers_wanting_work.load(std::memory_order_relaxed) == 0 ||
@@ -204,7 +194,12 @@ void worker::balance_load(std::int64_t spent, unsigned turns) noexcept {
     --rounds_to_wait_;
     return;
   }
-  offer_work();
+  if (giveaways_.is_over(now)) {
+    offer_work();
+    if (outgoing_ != nullptr) {
+      giveaways_.note_giveaway(actor_key_of(handle_of(outgoing_)), *migration_target_, now);
+    }
+  }
 }
 
 // The actor may have ended: only its address is compared.
@@ -236,6 +231,7 @@ bool worker::send_actors(const leaving_actors& actors, worker_inbox& to) noexcep
   }
   migration_target_ = &to;
   is_migration_requested_ = false;
+  giveaways_.note_following(to, now);
   detach_all(actors);
   return true;
 }
@@ -421,6 +417,9 @@ void worker::receive_actors(const migrated_actors& actors) noexcept {
     CASTY_ASSERT(load(actor->owner) == migrating_to(*inbox),
                  "senders use the new inbox before the actor arrives");
     attach_timers(*this, actor);
+    if (!actors.were_requested) {
+      giveaways_.note_joined(actor_key_of(handle_of(actor)), now);
+    }
     if (actor->parent == nullptr) {
       link_sibling(actor, first_top);
     } else if (is_on_other_worker(actor->parent)) {
