@@ -61,7 +61,10 @@ detail::ask_state* submit_claim(const structure_ptr& target, const detail::data_
                     .bytes = std::move(element),
                     .claim = port.new_claim()},
                    std::make_unique<claim_request>(std::move(request))};
-  auto listener = wait > duration() && call != data_call::enqueue
+  // The shard queues a `hold` even without any time to wait, and may grant it before the end of
+  // that wait has arrived.
+  const bool may_wait = wait > duration() || call == data_call::hold;
+  auto listener = may_wait && call != data_call::enqueue
                       ? std::make_unique<wait_listener>(target, added.content.claim)
                       : nullptr;
   detail::ask_state* const ask = port.open_future(
