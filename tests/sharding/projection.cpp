@@ -106,12 +106,14 @@ TEST_CASE("sharding/projection: a hand-off repeats no event") {
 TEST_CASE("sharding/projection: a write wakes an idle projection") {
   for (const account_storage& storage : {support::in_streams, support::in_pinned_files}) {
     with_projections(storage, [](simulation::cluster& c, projected_bank& bank) {
+      bank.deposit_to_all(c);  // the first write to a file also claims it, which takes longer
       for (unsigned count = 1; count <= 8; ++count) {
         c.run_for(4321ms);
 
         bank.accounts.at(0)[std::to_string(count)].tell(support::Deposit{1, casty::ignored});
 
-        CHECK(c.run_until([&] { return bank.models.handled == count; }, 100ms));
+        const auto expected = projected_bank::account_count + count;
+        CHECK(c.run_until([&] { return bank.models.handled == expected; }, 100ms));
       }
     });
   }
