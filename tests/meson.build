@@ -395,7 +395,9 @@ unit_tests = {
     'sharding/crash_suspicion.cpp',
     'sharding/request_identity.cpp',
     'sharding/watching.cpp',
-    'sharding/entity_relay.cpp',
+    'sharding/late_mail.cpp',
+    'sharding/direct_send.cpp',
+    'runtime/messaging/borrowing.cpp',
   ],
   'archive': [
     'archive/erasure.cpp',

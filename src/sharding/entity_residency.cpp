@@ -9,7 +9,7 @@
 
 namespace casty::sharding {
 
-std::optional<detail::place_pool::place> entity_residency::enter(parcel_ptr& parcel) {
+std::optional<detail::place_pool::place> entity_residency::enter(const shard_parcel& parcel) {
   detail::place_pool::place place = std::move(granted_);
   if (!place.is_requested() && host_->limits().running) {
     place = starts_.enter(parcel);
@@ -21,10 +21,9 @@ std::optional<detail::place_pool::place> entity_residency::enter(parcel_ptr& par
   return place;
 }
 
-std::vector<parcel_ptr> entity_residency::begin_grant(const std::string& id) {
-  waiting_starts::start taken = starts_.take(id);
-  granted_ = std::move(taken.place);
-  return std::move(taken.parcels);
+bool entity_residency::begin_grant(const std::string& id) {
+  granted_ = starts_.take(id);
+  return granted_.is_requested();
 }
 
 void entity_residency::end_grant() {

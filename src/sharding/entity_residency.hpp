@@ -45,17 +45,16 @@ class entity_residency {
       : host_(&host), entities_(&entities), starts_(host) {}
 
   /// Returns the place with which the parcel's entity may start now; it is empty for a type without
-  /// `running_max`. Otherwise this object takes the parcel, until a place is granted.
-  [[nodiscard]] std::optional<detail::place_pool::place> enter(parcel_ptr& parcel);
-  /// Returns the messages that have waited for the entity. The next `enter` gets its place.
-  [[nodiscard]] std::vector<parcel_ptr> begin_grant(const std::string& id);
+  /// `running_max`. Otherwise the entity waits until a place is granted.
+  [[nodiscard]] std::optional<detail::place_pool::place> enter(const shard_parcel& parcel);
+  /// False if the entity does not wait for this grant. Otherwise the next `enter` gets its place.
+  [[nodiscard]] bool begin_grant(const std::string& id);
   /// Frees that place, unless an entity has taken it.
   void end_grant();
   [[nodiscard]] bool has_waiting_starts() const noexcept { return starts_.size() != 0; }
   /// The age of the oldest start that the next start would wait behind.
   [[nodiscard]] duration wait_for_place() const noexcept;
-  /// Gives up the waiting starts, and appends their messages to `to`.
-  void take_waiting(parcel_queue& to) { starts_.take_waiting(to); }
+  void give_up_starts() noexcept { starts_.clear(); }
 
   /// Passivates the entity that has been idle for longest. False if no entity can be asked.
   bool evict_one();

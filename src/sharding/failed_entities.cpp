@@ -1,7 +1,6 @@
 #include "sharding/failed_entities.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "casty/core/detail/fencing_token.hpp"
@@ -37,17 +36,10 @@ bool failed_entities::backs_off(const std::string& id) const {
   return found != failed_.end() && found->second.ticks_left > 0;
 }
 
-void failed_entities::hold(parcel_ptr parcel) {
-  failure& failed = failed_.at(parcel->entity());
-  parcel_queue& waiting = failed.waiting;
-  if (parcel->header.sender != sender_kind::unknown) {
-    const detail::reason_scope explained(failed.text);
-    parcel->drop(host_.self(), failed.reason);
-  } else if (waiting.size() >= waiting_max) {
-    parcel->drop(host_.self(), dead_letter_reason::overflow);
-  } else {
-    waiting.push_back(std::move(parcel));
-  }
+void failed_entities::refuse(shard_parcel& ask) const {
+  const failure& failed = failed_.at(ask.entity());
+  const detail::reason_scope explained(failed.text);
+  ask.drop(host_.self(), failed.reason);
 }
 
 unsigned failed_entities::take(const std::string& id) {
@@ -55,12 +47,11 @@ unsigned failed_entities::take(const std::string& id) {
   return taken.empty() ? 0 : taken.mapped().failed_starts;
 }
 
-std::vector<std::string> failed_entities::tick(parcel_queue& due) {
+std::vector<std::string> failed_entities::tick() {
   std::vector<std::string> ids;
   for (auto& [id, each] : failed_) {
     if (--each.ticks_left == 0) {
       ids.push_back(id);
-      std::ranges::move(std::exchange(each.waiting, {}), std::back_inserter(due));
     }
   }
   std::erase_if(failed_,
@@ -69,12 +60,6 @@ std::vector<std::string> failed_entities::tick(parcel_queue& due) {
     host_.wake_after(shard_timer::failed_starts, failure_tick);
   }
   return ids;
-}
-
-void failed_entities::take_waiting(parcel_queue& to) {
-  for (auto& [id, each] : failed_) {
-    std::ranges::move(std::exchange(each.waiting, {}), std::back_inserter(to));
-  }
 }
 
 }  // namespace casty::sharding

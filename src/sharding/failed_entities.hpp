@@ -21,15 +21,12 @@ class failed_entities {
            std::string text);
   /// Whether the next attempt is not due yet.
   [[nodiscard]] bool backs_off(const std::string& id) const;
-  /// For an entity that backs off.
-  void hold(parcel_ptr parcel);
+  /// Fails an ask to an entity that backs off.
+  void refuse(shard_parcel& ask) const;
   /// The entity starts. Returns how many of its last starts have failed.
   [[nodiscard]] unsigned take(const std::string& id);
-  /// For `shard_timer::failed_starts`. Returns the entities whose next attempt has become due, and
-  /// appends their messages to `due`.
-  [[nodiscard]] std::vector<std::string> tick(parcel_queue& due);
-  /// Appends all waiting messages to `to`.
-  void take_waiting(parcel_queue& to);
+  /// For `shard_timer::failed_starts`. Returns the entities whose next attempt has become due.
+  [[nodiscard]] std::vector<std::string> tick();
   void clear() noexcept { failed_.clear(); }
 
  private:
@@ -37,7 +34,6 @@ class failed_entities {
     unsigned failed_starts = 0;
     dead_letter_reason reason = dead_letter_reason::start_failed;
     int ticks_left = 0;  // until the next attempt; then negative, until the failure is forgotten
-    parcel_queue waiting = {};
     std::string text = {};
   };
 

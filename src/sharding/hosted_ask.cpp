@@ -6,6 +6,7 @@
 #include "casty/sharding/hosting.hpp"
 #include "cluster/services/node_services.hpp"
 #include "runtime/messaging/ask.hpp"
+#include "runtime/messaging/failure_reasons.hpp"
 
 namespace casty::detail {
 
@@ -28,6 +29,12 @@ void start_hosted_ask(ask_state* ask, const actor_handle& shard,
   request->avoids_backlog = !is_urgent;
   request->replaces_plain_ask = true;
   start_request(shard, std::move(request));
+}
+
+void repeated_request::fail(errc failure) const noexcept {
+  if (const ask_state* const caller = ask()) {
+    fail_with_reason(caller, failure, reason_scope::current());
+  }
 }
 
 duration repeated_request::extend_deadline() noexcept {

@@ -7,9 +7,7 @@
 #include <variant>
 
 #include "runtime/messaging/identified_requests.hpp"
-#include "runtime/messaging/traced_messages.hpp"
 #include "runtime/state/worker.hpp"
-#include "sharding/entity_relay.hpp"
 #include "sharding/request_identity.hpp"
 #include "sharding/watcher_asks.hpp"
 
@@ -41,15 +39,7 @@ const std::string& message_parcel::entity() const noexcept { return id_; }
 void message_parcel::deliver(const actor_handle& entity) {
   const identified_request request = identity();  // before the message is moved
   envelope* const sealed = seal_for(entity, type_.position);
-  worker* const relaying = sharding::relaying_worker;
-  if (relaying == nullptr) {
-    request.operations != nullptr ? post_identified(request, sealed) : post_message(entity, sealed);
-  } else if (request.operations != nullptr) {
-    relaying->deliver(make_request_carrier(request, sealed));
-  } else {
-    attach_trace(sealed);
-    relaying->deliver(sealed);
-  }
+  request.operations != nullptr ? post_identified(request, sealed) : post_message(entity, sealed);
 }
 
 const ask_state* message_parcel::ask() const noexcept {
@@ -59,12 +49,7 @@ const ask_state* message_parcel::ask() const noexcept {
 void message_parcel::deliver_ask(const actor_handle& entity,
                                  const std::shared_ptr<ask_queue>& queue) {
   const identified_request request = identity();  // before the message is moved
-  envelope* const sealed = seal_for(entity, type_.position);
-  if (worker* const relaying = sharding::relaying_worker) {
-    relaying->deliver(make_ask_carrier(request, sealed, queue));
-  } else {
-    post_ask(request, sealed, queue);
-  }
+  post_ask(request, seal_for(entity, type_.position), queue);
 }
 
 // Has the steps of `actor_ref<shard_traffic<Protocol>>::tell`.
@@ -105,6 +90,7 @@ envelope* message_parcel::seal_for(const actor_handle& receiver, std::uint16_t t
   block_guard guard(open, type_.plain->bytes);
   type_.move(payload_address(open), message_);
   guard.block = nullptr;
+  open->flags = is_first ? 0 : envelope::from_shard;
   return open;
 }
 

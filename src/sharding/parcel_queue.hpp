@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <deque>
+#include <vector>
 
 #include "casty/sharding/detail/shard_parcel.hpp"
 
@@ -28,6 +29,8 @@ using detail::shard_parcel;
 }
 
 using parcel_queue = std::deque<parcel_ptr>;
+/// For the messages of one entity. An empty `parcel_queue` would take 650 bytes.
+using parcel_list = std::vector<parcel_ptr>;
 /// The most messages that wait in a queue for the end of a fault. Further ones become dead letters.
 inline constexpr std::size_t waiting_max = 10'000;
 

@@ -22,7 +22,7 @@ request_attempt::request_attempt(const detail::ask_state* ask) noexcept
   if (detail::worker_stats& stats = detail::worker::current()->stats; stats.timed_ask == ask_) {
     stats.timed_ask = nullptr;  // the metric has the ask of the caller
   }
-  detail::set_timeout(ask_, duration::max());
+  detail::store(ask_->head.tag, detail::pack_timeout(duration::max()));
   detail::cancel_timeout(ask_);
 }
 
@@ -63,8 +63,14 @@ void request_attempt::follow(const detail::ask_state* caller) noexcept {
   if (ask_ == nullptr || caller == nullptr || detail::load(ask_->timer.due) != INT64_MAX) {
     return;
   }
-  if (const detail::ask_deadline deadline = detail::deadline_of(caller); deadline.is_late()) {
-    detail::show_deadline(ask_, deadline, detail::worker::current()->system.now());
+  // A caller of another system has another clock.
+  const detail::worker& own = *detail::worker::current();
+  const detail::ask_deadline deadline =
+      system_of(*caller->home) == &own.system
+          ? detail::deadline_of(caller, duration::nanoseconds(own.now))
+          : detail::deadline_of(caller);
+  if (deadline.is_late()) {
+    detail::show_deadline(ask_, deadline, duration::nanoseconds(own.now));
   }
 }
 

@@ -115,7 +115,8 @@ void shard::review_stop() {
       hand_off_.hold(id);
     }
     hand_off_.wait();
-    keep_first(entities_.pause_stopping());
+    entities_.resume();
+    entities_.return_queues();
   }
   continue_closing();
 }
@@ -145,19 +146,20 @@ void shard::begin_closing(std::uint64_t to) {
 }
 
 void shard::deliver_while_closing(const std::function<bool(const shard_parcel&)>& is_chosen) {
-  if (!hand_off_.delivers_some() || !host_.has_lease()) {
+  if (!hand_off_.delivers_some()) {
     return;
   }
-  parcel_queue others;
+  // Another thread may renew the lease between two messages. The second must not overtake.
+  bool has_lease = true;
   for (parcel_ptr& each : std::exchange(kept_, {})) {
-    if (each->flush == 0 && !is_removed(each->header.origin) && is_chosen(*each)) {
+    const bool is_due = each->flush == 0 && !is_removed(each->header.origin) && is_chosen(*each);
+    has_lease = has_lease && (!is_due || host_.has_lease());
+    if (is_due && has_lease) {
       entities_.deliver(std::move(each));
     } else {
-      others.push_back(std::move(each));
+      kept_.push_back(std::move(each));
     }
   }
-  kept_ = std::move(others);
-  keep_undelivered();
 }
 
 // A blocking ask overtakes only messages that cannot be from its sender. An earlier message of an
@@ -230,7 +232,7 @@ void shard::continue_closing() {
     begin_closing(hand_off_.new_owner());
   } else if (hand_off_.waits_for_entities() && entities_.empty()) {
     hand_off_.release(hand_off_.new_owner());
-    keep_left_over();
+    entities_.return_queues();
     host_.release(epoch_, hand_off_.new_owner());
   }
 }
@@ -253,7 +255,6 @@ void shard::cancel_hand_off() {
 void shard::reopen() {
   update_token();
   entities_.resume();
-  keep_undelivered();
   deliver_kept();
   start_listed();
 }

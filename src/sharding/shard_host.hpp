@@ -35,6 +35,9 @@ enum class shard_timer : std::uint8_t {
   calm,              // the last failure of an owner is long ago
 };
 
+/// The delay of `shard_timer::retry`.
+inline constexpr duration shard_retry_interval = duration::milliseconds(20);
+
 enum class eviction_from : std::uint8_t { largest_shard, next_shard };
 
 /// How an entity that is not idle is stopped.
@@ -112,8 +115,8 @@ class shard_host {
   [[nodiscard]] virtual actor_handle self() const noexcept = 0;
   /// Of this node.
   [[nodiscard]] virtual const std::string& address() const = 0;
-  /// Whether the messages to an entity should pass an `entity_relay`.
-  [[nodiscard]] virtual bool needs_relay(const std::string& /*id*/) const { return false; }
+  /// Reports the end of an attempt of the request with this number.
+  virtual void pipe_attempt(std::uint64_t /*request*/, const detail::ask_state* /*attempt*/) {}
 
  protected:
   ~shard_host() = default;

@@ -64,21 +64,41 @@ void shard_requests::start(std::unique_ptr<repeated_request> request, std::uint6
     request->fail(is_full ? errc::mailbox_full : errc::overloaded);
     return;
   }
-  if (request->is_urgent) [[unlikely]] {
+  if (waiting_.empty() && refused_.empty() && may_begin(*request, epoch) && !has_key(*request)) {
+    begin({.request = std::move(request), .ticks_left = ticks}, epoch);
+  } else if (request->is_urgent) [[unlikely]] {
     waiting_.insert(std::ranges::partition_point(waiting_, is_urgent_request),
                     {.request = std::move(request), .ticks_left = ticks});
   } else {
     waiting_.push_back({.request = std::move(request), .ticks_left = ticks});
   }
-  begin_waiting(epoch);
+  if (!waiting_.empty()) {
+    begin_waiting(epoch);
+  }
   if (!std::exchange(is_ticking_, true)) {
     host_.wake_after(shard_timer::requests, tick_time);
   }
 }
 
+bool shard_requests::may_begin(const repeated_request& request,
+                               std::uint64_t epoch) const noexcept {
+  return epoch != 0 && open_.size() < limit_for(request, open_max);
+}
+
 // The first number is computed from the epoch of the shard, which also grows when the cluster is
 // founded again. So new numbers are greater than the numbers in journals, although members get the
 // same ids again.
+void shard_requests::begin(open_request&& request, std::uint64_t epoch) {
+  ++last_number_;
+  if (std::exchange(is_new_session_, false)) {
+    last_number_ = std::max(last_number_, epoch << detail::request_number_shift);
+  }
+  CASTY_CHECK(open_.empty() || open_.rbegin()->first < last_number_, "request numbers grow");
+  const auto begun = open_.emplace_hint(open_.end(), last_number_, std::move(request));
+  by_entity_.emplace(begun->second.request->entity(), begun->first);
+  send(begun->first, begun->second, epoch);
+}
+
 void shard_requests::begin_waiting(std::uint64_t epoch) {
   if (!refused_.empty()) {
     // Requests in their first attempt may be refused, too. All keep their order.
@@ -99,8 +119,7 @@ void shard_requests::begin_waiting(std::uint64_t epoch) {
     std::ranges::move(ordinary, std::back_inserter(waiting_));
     is_new_session_ = true;
   }
-  while (!waiting_.empty() && epoch != 0 &&
-         open_.size() < limit_for(*waiting_.front().request, open_max)) {
+  while (!waiting_.empty() && may_begin(*waiting_.front().request, epoch)) {
     if (is_skipped(waiting_.front())) {
       waiting_.front().request->fail(errc::timeout);
       waiting_.pop_front();
@@ -119,15 +138,9 @@ void shard_requests::begin_waiting(std::uint64_t epoch) {
         continue;
       }
     }
-    ++last_number_;
-    if (std::exchange(is_new_session_, false)) {
-      last_number_ = std::max(last_number_, epoch << detail::request_number_shift);
-    }
-    CASTY_CHECK(open_.empty() || open_.rbegin()->first < last_number_, "request numbers grow");
-    const auto begun = open_.emplace(last_number_, std::move(waiting_.front())).first;
+    open_request next = std::move(waiting_.front());
     waiting_.pop_front();
-    by_entity_.emplace(begun->second.request->entity(), begun->first);
-    send(begun->first, begun->second, epoch);
+    begin(std::move(next), epoch);
   }
 }
 
@@ -164,7 +177,9 @@ void shard_requests::send(std::uint64_t number, open_request& sent, std::uint64_
   } else {
     detail::set_identity(*attempt, detail::request_id{.number = number, .open_from = oldest});
   }
-  sent.attempt = request_attempt(attempt->ask());
+  const detail::ask_state* const ask = attempt->ask();
+  host_.pipe_attempt(number, ask);
+  sent.attempt = request_attempt(ask);
   sent.attempt.follow(sent.request->ask());
   sent.suspicion.begin_attempt(owners_);
   sent.epoch = epoch;
@@ -218,6 +233,9 @@ void shard_requests::ended(std::uint64_t number, errc failure, const detail::ask
                            std::uint64_t epoch) {
   const auto found = open_.find(number);
   if (found == open_.end() || !found->second.attempt.is(attempt)) {
+    if (failure == errc{}) {  // the caller has its failure already
+      detail::refuse_reply(attempt->home, *attempt->head.operations);
+    }
     return;
   }
   if (const auto refusal = detail::decode_refusal(failure)) {
@@ -240,13 +258,17 @@ void shard_requests::ended(std::uint64_t number, errc failure, const detail::ask
       open.request->fail(failure);
     } else if (failure != errc{}) {
       open.request->fail(failure);
+    } else {
+      open.request->pass_reply_on(const_cast<detail::ask_state*>(attempt));
     }
     const bool was_suspect = open.suspicion.is_suspect();
     open_.erase(found);
     if (was_suspect) [[unlikely]] {
       send_next_suspect(epoch);
     }
-    begin_waiting(epoch);
+    if (!waiting_.empty() || !refused_.empty()) {
+      begin_waiting(epoch);
+    }
     return;
   }
   open.ticks_to_wait = std::min(1U << std::min(open.failures++, 4U), ticks_to_wait_max);

@@ -17,6 +17,7 @@
 #include "casty/cluster/detail/shard_directory.hpp"
 #include "casty/persistence/journal.hpp"
 #include "casty/sharding/detail/shard_region.hpp"
+#include "runtime/state/cell.hpp"
 #include "sharding/entity_list.hpp"
 #include "sharding/send_order.hpp"
 #include "sharding/shard.hpp"
@@ -69,6 +70,12 @@ class shard_runner final : public shard_host {
   [[nodiscard]] shard_meter& meter() noexcept { return meter_; }
   /// Call it after each event that may change the queues of the shard.
   void measure() { meter_.set_waiting(shard_.waiting()); }
+  /// Call it after each event from this node.
+  void end_event() {
+    order_.release();
+    review_wake_list();
+    measure();
+  }
   [[nodiscard]] const shard_type& type() const noexcept { return *type_; }
   [[nodiscard]] std::uint32_t number() const noexcept { return number_; }
   /// `storage_limit::closed` has ended.
@@ -123,7 +130,7 @@ class shard_runner final : public shard_host {
   void wake_after(shard_timer timer, duration delay) override;
   [[nodiscard]] actor_handle self() const noexcept override;
   [[nodiscard]] const std::string& address() const override;
-  [[nodiscard]] bool needs_relay(const std::string& id) const override;
+  void pipe_attempt(std::uint64_t request, const detail::ask_state* attempt) override;
 
  private:
   [[nodiscard]] bool is_storage_ready() const noexcept {
@@ -178,6 +185,11 @@ class shard_runner final : public shard_host {
   std::map<std::string, std::uint64_t> publisher_epochs_;
   send_order order_{*this, shard_};
 };
+
+/// @param shard_actor  It has started, and has not ended.
+[[nodiscard]] inline shard_runner& runner_of(detail::cell* shard_actor) noexcept {
+  return *detail::runner_slot::stored_in(shard_actor->slot);
+}
 
 /// Returns a message that lets a shard actor run `call(shard_runner&)`.
 template <class Call>

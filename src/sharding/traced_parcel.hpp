@@ -23,6 +23,7 @@ class traced_parcel final : public detail::shard_parcel {
   void deliver(const detail::actor_handle& entity) override {
     const detail::trace_switch traced(trace_);
     inner_->header = header;
+    inner_->is_first = is_first;
     inner_->deliver(entity);
   }
   [[nodiscard]] const detail::ask_state* ask() const noexcept override { return inner_->ask(); }
@@ -30,6 +31,7 @@ class traced_parcel final : public detail::shard_parcel {
                    const std::shared_ptr<detail::ask_queue>& queue) override {
     const detail::trace_switch traced(trace_);
     inner_->header = header;
+    inner_->is_first = is_first;
     inner_->deliver_ask(entity, queue);
   }
   [[nodiscard]] std::size_t bytes() const noexcept override { return inner_->bytes(); }

@@ -13,28 +13,57 @@ constexpr std::uint64_t habit_most = 1000;  // turns
 void node_scheduler::leave() noexcept {
   if (!has_left_) {
     has_left_ = true;
-    occupied_until_.clear();
+    while (!occupied_until_.empty()) {
+      end_occupation(occupied_until_.begin()->first);
+    }
     time_.detach_from_world();
     world_.remove(number_);
   }
 }
 
+void node_scheduler::start(worker_loop& loops) {
+  workers_ = &static_cast<casty::detail::worker_pool&>(loops);
+  workers_->has_stepped_routing = true;
+  stepped_scheduler::start(*this);
+}
+
+// Shards see for how long the worker has been blocked, as on a real node.
 void node_scheduler::occupy(unsigned worker, duration span) {
-  duration& until = occupied_until_[worker];
-  until = std::max(until, time_.now()) + span;
+  const auto [entry, is_new] = occupied_until_.try_emplace(worker);
+  entry->second = std::max(entry->second, time_.now()) + span;
+  if (is_new && worker < ordinary_workers_) {
+    casty::detail::store(workers_->workers[worker]->stats.busy_since, time_.now().count());
+  }
+}
+
+void node_scheduler::end_occupation(unsigned worker) noexcept {
+  occupied_until_.erase(worker);
+  if (worker < ordinary_workers_) {
+    casty::detail::store(workers_->workers[worker]->stats.busy_since,
+                         casty::detail::worker_stats::resting);
+  }
 }
 
 bool node_scheduler::step(unsigned worker) noexcept {
+  if (!exists(worker)) {
+    return false;
+  }
   if (const auto found = occupied_until_.find(worker); found != occupied_until_.end()) {
     if (time_.now() < found->second) {
       return false;
     }
-    occupied_until_.erase(found);
+    end_occupation(worker);
+  }
+  if (worker >= ordinary_workers_ && !occupied_until_.empty()) {
+    workers_->wake_waiting_routing();
   }
   return workers_->step(worker);
 }
 
 duration node_scheduler::next_due(unsigned worker) const noexcept {
+  if (!exists(worker)) {
+    return duration::max();
+  }
   const auto found = occupied_until_.find(worker);
   return found == occupied_until_.end() ? workers_->next_due(worker) : found->second;
 }

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "casty/runtime/platform.hpp"
+#include "runtime/scheduler/network_worker.hpp"
 #include "simulation/drifting_clock.hpp"
 #include "simulation/world.hpp"
 
@@ -16,6 +17,7 @@ struct node_random {
   testkit::seeded_random source;
 };
 
+/// It also steps the routing workers, which have the numbers behind the ordinary ones.
 class node_scheduler final : private node_random,
                              public testkit::stepped_scheduler,
                              private worker_loop,
@@ -26,7 +28,9 @@ class node_scheduler final : private node_random,
 
   node_scheduler(world& world, duration begins_at, unsigned workers, bool is_adversarial)
       : node_random{testkit::seeded_random(world.random())},
-        stepped_scheduler(source, workers),
+        stepped_scheduler(
+            source, workers + static_cast<unsigned>(casty::detail::routing_threads_for(workers))),
+        ordinary_workers_(workers),
         world_(world),
         time_(world, begins_at),
         is_adversarial_(is_adversarial),
@@ -43,10 +47,8 @@ class node_scheduler final : private node_random,
   void occupy(unsigned worker, duration span);
 
   // scheduler
-  void start(worker_loop& loops) override {
-    workers_ = &loops;
-    stepped_scheduler::start(*this);
-  }
+  [[nodiscard]] unsigned workers() const noexcept override { return ordinary_workers_; }
+  void start(worker_loop& loops) override;
   bool stop(duration until) noexcept override;
   bool wait(const std::uint32_t& word, std::uint32_t value, duration until) noexcept override;
   [[nodiscard]] scheduler::turn choose(unsigned runnable) noexcept override;
@@ -62,14 +64,21 @@ class node_scheduler final : private node_random,
   void run(unsigned worker) noexcept override { workers_->run(worker); }
   bool step(unsigned worker) noexcept override;
   [[nodiscard]] bool has_ended(unsigned worker) const noexcept override {
-    return workers_->has_ended(worker);
+    return !exists(worker) || workers_->has_ended(worker);
   }
   [[nodiscard]] bool is_idle(unsigned worker) const noexcept override {
-    return workers_->is_idle(worker);
+    return !exists(worker) || workers_->is_idle(worker);
   }
   [[nodiscard]] duration next_due(unsigned worker) const noexcept override;
 
-  worker_loop* workers_ = nullptr;
+  // Routing workers start with the first sharded type.
+  [[nodiscard]] bool exists(unsigned worker) const noexcept {
+    return worker < ordinary_workers_ || worker < workers_->scheduled_count();
+  }
+  void end_occupation(unsigned worker) noexcept;
+
+  unsigned ordinary_workers_;
+  casty::detail::worker_pool* workers_ = nullptr;
   std::map<unsigned, duration> occupied_until_;
   world& world_;
   drifting_clock time_;

@@ -101,6 +101,38 @@ TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a renewal of the lease does not 
   CHECK(delivered == std::vector{1, 2, 3});
 }
 
+TEST_CASE_FIXTURE(owned_shard, "sharding/shard: late mail goes before the messages that wait") {
+  const auto return_late = [this] {
+    casty::sharding::parcel_list late;
+    late.push_back(std::make_unique<numbered_parcel>(2, delivered));
+    late.back()->header = shard.own_header();
+    shard.take_late({}, std::move(late));
+    shard.entity_ended("alice", 1);
+  };
+  tell(1);
+  shard.entity_leaves({});
+  CHECK(shard.entity_for({}, "alice", true) == nullptr);
+  tell(3);
+
+  SUBCASE("the shard is open") { return_late(); }
+  SUBCASE("the lease has lapsed") {
+    host.checks_without_lease = 1;
+    return_late();
+    pass(20);
+  }
+  SUBCASE("the shard drains, and is released to this node again") {
+    shard.move_requested(5, 2);
+    shard.woken(shard_timer::drain);
+    return_late();
+    CHECK(host.new_owners == std::vector<std::uint64_t>{2});
+    CHECK(shard.waiting() == 2);
+    shard.owner_changed({.epoch = 6, .member = 1, .address = host.own_address});
+  }
+
+  CHECK(delivered == std::vector{1, 2, 3});
+  CHECK(host.starts == 2);
+}
+
 TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a node that is cut off fails only plain asks") {
   host.checks_without_lease = 100;
   shard.lease_changed(false);

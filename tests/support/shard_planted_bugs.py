@@ -43,8 +43,8 @@ BUGS = {
     ],
     "messages that are held back in a passivation are forgotten": [
         (
-            "  std::vector<parcel_ptr> waiting = std::move(found->second.waiting);",
-            "  std::vector<parcel_ptr> waiting = std::move(found->second.waiting); if (BUG) { waiting.clear(); }",
+            "  deliver_queue(id);\n  if (const auto restarted",
+            "  if (BUG) { (void)queues_.take(id); } deliver_queue(id);\n  if (const auto restarted",
         ),
     ],
     "a shard reopens after a timeout": [

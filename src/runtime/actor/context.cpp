@@ -23,6 +23,7 @@ void become_entity(cell* actor, std::shared_ptr<const fencing_token> token, enti
     rare.failed_starts = static_cast<std::uint8_t>(traits.failed_starts);
     rare.needs_lease = traits.needs_lease;
     rare.has_limits = traits.has_limits;
+    rare.returns_late_mail = traits.may_stop_itself;
   }
 }
 

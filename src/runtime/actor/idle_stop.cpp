@@ -61,6 +61,10 @@ struct local_family {
 void end_idle_stop(worker& worker, cell* actor, envelope* request, bool is_idle) noexcept {
   auto& replies = payload_of<idle_stop_request>(request);
   if (is_idle) {
+    // The shard of an entity has sent nothing behind its request.
+    if (actor->rare != nullptr && (actor->flags & ending) == 0) {
+      actor->rare->returns_late_mail = false;
+    }
     worker.request_stop(actor);
   }
   post(std::exchange(is_idle ? replies.idle : replies.busy, nullptr));

@@ -9,6 +9,9 @@ namespace casty::detail {
 
 namespace {
 
+// A negative `due` is a span that has not begun.
+bool has_deadline(std::int64_t due) noexcept { return due >= 0 && due != INT64_MAX; }
+
 // A future keeps its deadline if it was destroyed with the coroutine that awaited it. `phase` is
 // constant once the owner has released the future.
 std::int64_t due_of_future(const ask_state* ask) noexcept {
@@ -26,13 +29,16 @@ bool ask_deadline::is_late() const noexcept {
 
 ask_deadline deadline_of(const ask_state* ask, duration now) noexcept {
   const std::int64_t due = ask->of_thread ? due_of_future(ask) : load(ask->timer.due);
-  if (due < 0 || due == INT64_MAX) {
+  if (!has_deadline(due)) {
     return {};
   }
   return {std::max(duration::nanoseconds(due) - now, duration()), load(ask->head.tag)};
 }
 
 ask_deadline deadline_of(const ask_state* ask) noexcept {
+  if (!ask->of_thread && !has_deadline(load(ask->timer.due))) {
+    return {};  // without a reading of the clock
+  }
   const worker* const current = worker::current();
   if (current != nullptr && &current->system == system_of(*ask->home)) {
     return deadline_of(ask, current->system.now());

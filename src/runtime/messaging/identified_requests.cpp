@@ -125,7 +125,7 @@ envelope* make_ask_carrier(const identified_request& request, envelope* message,
                            std::shared_ptr<ask_queue> queue) {
   envelope* const carrier = make_request_carrier(request, message);
   carrier->kind = message->kind;
-  carrier->flags = carrier_flag | envelope::of_ask;
+  carrier->flags = carrier_flag | envelope::of_ask | (message->flags & envelope::from_shard);
   if (request.operations != nullptr && queue == nullptr) {
     carrier->flags |= envelope::passes_bound;
   }

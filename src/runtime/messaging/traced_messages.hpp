@@ -19,7 +19,7 @@ inline constexpr std::uint8_t traced_flag = 128;
 inline constexpr std::uint8_t carrier_flag = 32;
 /// A message keeps these flags on its way to another worker.
 inline constexpr std::uint8_t travelling_flags =
-    envelope::mailbox_flags | envelope::of_ask | carrier_flag | traced_flag;
+    envelope::mailbox_flags | envelope::of_ask | envelope::from_shard | carrier_flag | traced_flag;
 
 /// Tests bits of the kind and of the flags with one instruction.
 template <std::uint8_t OfKind, std::uint8_t OfFlags>

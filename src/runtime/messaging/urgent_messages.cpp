@@ -8,6 +8,7 @@
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
+#include "runtime/messaging/late_mail.hpp"
 
 namespace casty::detail {
 
@@ -36,7 +37,8 @@ bool is_urgent_entry(envelope* entry) noexcept {
   if (load(actor->generation) != message->generation) {
     refuse(dead_letter_reason::no_such_actor);
   } else if ((actor->flags & ending) != 0) {
-    refuse(dead_letter_reason::stopped);
+    ++worker.arrived;
+    keep_late_or_drop(worker, message);
   } else if ((actor->flags & bounded) != 0 &&
              !acquire_urgent_permit(worker, actor, message, displaced)) {
     refuse(dead_letter_reason::overflow);

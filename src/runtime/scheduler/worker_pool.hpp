@@ -29,6 +29,15 @@ struct worker_pool : system_services, worker_loop {
   [[nodiscard]] bool is_idle(unsigned worker) const noexcept override;
   [[nodiscard]] duration next_due(unsigned worker) const noexcept override;
 
+  /// Wakes the routing threads for which messages wait. Call it while a handler blocks: its worker
+  /// may owe them a run.
+  void wake_waiting_routing() noexcept;
+  /// The number of workers that a scheduler runs. They have consecutive numbers.
+  [[nodiscard]] std::size_t scheduled_count() const noexcept {
+    const std::lock_guard lock(dedicated_mutex);
+    return workers.size() + dedicated_workers.size();
+  }
+
   /// The worker for the next top-level actor. Workers take turns; a worker that is busy with a long
   /// message is skipped. If all are, it is the worker whose message has begun last.
   [[nodiscard]] worker& next_worker() noexcept;
@@ -75,6 +84,7 @@ struct worker_pool : system_services, worker_loop {
   std::atomic<bool> has_shards{false};  // see `worker::check_lap`
   const std::unique_ptr<local_workers> locals = std::make_unique<local_workers>(*this);
   // For network_worker.hpp.
+  bool has_stepped_routing = false;  // the scheduler steps routing workers, and adds no others
   std::atomic<worker*> first_routing_thread{nullptr};
   std::atomic<unsigned> polling_worker{0};
   std::atomic<std::uint32_t> placed_shards{0};

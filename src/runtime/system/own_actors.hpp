@@ -42,6 +42,7 @@ enum class own_home : std::uint8_t {
   any,             ///< never a routing thread, so the actor may run handlers of the program
   beside_network,  ///< a routing thread; a child stays with its parent
   of_shard,        ///< for a shard actor
+  of_replicated,   ///< like `any`, for an entity of a replicated type
   of_data,         ///< for a data shard: with its parent, unless the node has many workers
 };
 

@@ -162,7 +162,6 @@ bool spawn_migrated(system_services& system, worker& home, const spawn_request& 
 // Data shards run no handlers of the program, and are cheapest beside their shard actors. With many
 // workers, they need more cores than that.
 [[nodiscard]] bool leaves_routing_thread(worker& parent_worker, own_home home) noexcept {
-  constexpr std::size_t many_workers = 4;
   return parent_worker.use == worker_use::routing && home != own_home::beside_network &&
          (home != own_home::of_data ||
           pool_of(parent_worker.system).workers.size() >= many_workers);
@@ -187,7 +186,9 @@ actor_handle spawn_settled(worker& parent_worker, const spawn_request& request,
   }
   if (leaves_routing_thread(parent_worker, request.home)) {
     worker_pool& pool = pool_of(parent_worker.system);
-    if (actor_handle made; spawn_migrated(pool, home_for_entity(pool), request, made)) {
+    worker& home = request.home == own_home::of_replicated ? home_for_replicated_entity(pool)
+                                                           : home_for_entity(pool);
+    if (actor_handle made; spawn_migrated(pool, home, request, made)) {
       return made;
     }
   }

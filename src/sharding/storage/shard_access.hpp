@@ -17,6 +17,7 @@
 #include "persistence/admission.hpp"
 #include "persistence/log/storage_waits.hpp"
 #include "persistence/storage_host.hpp"
+#include "sharding/late_mail.hpp"
 #include "sharding/storage/event_deleter.hpp"
 #include "sharding/storage/log_places.hpp"
 #include "sharding/storage/type_storage.hpp"
@@ -111,6 +112,9 @@ class shard_access final : public detail::storage_host {
   [[nodiscard]] bool has_lease() const noexcept override { return shards_->has_lease(); }
   void entity_stops(const detail::actor_handle& entity, detail::entity_end reason,
                     unsigned failed_starts) const override;
+  void entity_leaves(const detail::actor_handle& entity) const noexcept override {
+    announce_stop(shard_actor_, entity);
+  }
   [[nodiscard]] bool skips(const detail::ask_state* ask,
                            const detail::cell* entity) const noexcept override {
     return type_->limits().skips(ask, entity);

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdint>
 #include <future>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -127,6 +128,7 @@ TEST_CASE("runtime/scheduler/network_worker: shards start on routing threads, bu
       CHECK(each->use == detail::worker_use::routing);
     }
     CHECK(t.ask_all(0).rbegin()->first < workers);
+    CHECK((detail::home_for_proxy(pool).inbox->usual_borrower != nullptr) == (workers < 8));
     CHECK(casty::metrics_of(t.node).find("casty_worker_delay_seconds")->series.size() ==
           workers + 1);
   }
@@ -147,6 +149,26 @@ TEST_CASE("runtime/scheduler/network_worker: entities start beside a blocked wor
   }
 
   CHECK(t.ask_all(0)[1 - blocked.number] == 60);
+}
+
+TEST_CASE("runtime/scheduler/network_worker: replicated entities avoid a blocked first worker") {
+  computing_node t(2);
+  casty::detail::worker_pool& pool = pool_of(*casty::detail::services_of(t.node));
+  std::list<blocked_worker> blocked;
+  // The thread of the first worker may just have lost its core, which also counts as behind.
+  while (casty::detail::home_for_replicated_entity(pool).number != 0 ||
+         casty::detail::home_for_replicated_entity(pool).number != 0) {
+    std::this_thread::yield();
+  }
+
+  while (blocked.emplace_back(t.node).number != 0) {
+    blocked.clear();
+  }
+  while (!pool.workers[0]->has_long_turns()) {
+    std::this_thread::yield();
+  }
+
+  CHECK(casty::detail::home_for_replicated_entity(pool).number == 1);
 }
 
 TEST_CASE(

@@ -74,6 +74,7 @@ struct envelope {
   static constexpr std::uint8_t passes_bound = 4;  // accepted by a full mailbox, not counted
   static constexpr std::uint8_t found_full = 8;    // the sender has found the mailbox full
   static constexpr std::uint8_t of_ask = 16;       // a caller waits for this message to an entity
+  static constexpr std::uint8_t from_shard = 64;   // goes back there if its entity has stopped
   static constexpr std::uint8_t mailbox_flags = has_permit | passes_bound;
 };
 

@@ -33,6 +33,9 @@ class entity_host {
   /// Called before the end of the entity is reported to its watchers.
   virtual void entity_stops(const actor_handle& entity, entity_end reason,
                             unsigned failed_starts) const = 0;
+  /// An entity that `may_stop_itself` has begun to stop. It ends when the host has taken its late
+  /// messages.
+  virtual void entity_leaves(const actor_handle& entity) const noexcept = 0;
   /// Called before the work for an ask. True if the host has failed the ask instead.
   [[nodiscard]] virtual bool skips(const ask_state* ask, const cell* entity) const noexcept = 0;
 };
@@ -65,6 +68,7 @@ struct entity_traits {
   unsigned failed_starts = 0;  // of earlier actors for the same entity
   bool needs_lease = false;    // before each message; the actor needs a bounded mailbox for that
   bool has_limits = false;     // it takes places of its type: see `place_pool`
+  bool may_stop_itself = false;  // it then stops in two steps, and returns its late messages
 };
 
 /// Called in each start of the actor.

@@ -25,6 +25,7 @@ struct parcel_descriptor {
   void (*move)(void* to, void* message);
   void (*move_routed)(void* to, const shard_header& header, std::string& id, void* message);
   const ask_state* (*ask_in)(const void* message) noexcept;
+  parcel_ptr (*pack)(const shard_header& header, std::string&& id, void* message);
 };
 
 class message_parcel : public shard_parcel {
@@ -64,10 +65,12 @@ inline constexpr const request_operations* request_operations_of<Message> =
 template <class Protocol, class Message>
 class parcel_of final : public message_parcel {
  public:
-  explicit parcel_of(routed<Message>&& from)
-      : message_parcel(descriptor, from.header, std::move(from.entity),
-                       __builtin_addressof(content_)),
-        content_(std::move(from.message)) {}
+  template <class Given>
+  parcel_of(const shard_header& route, std::string&& id, Given&& message)
+      : message_parcel(descriptor, route, std::move(id), __builtin_addressof(content_)),
+        content_(std::forward<Given>(message)) {}
+
+  [[nodiscard]] Message& content() noexcept { return content_; }
 
   [[nodiscard]] std::size_t bytes() const noexcept override {
     return sizeof(*this) + entity().size() + detail::heap_bytes(content_);
@@ -87,7 +90,14 @@ class parcel_of final : public message_parcel {
       return nullptr;
     }
   }
+  static parcel_ptr pack(const shard_header& route, std::string&& id, void* message) {
+    Message& moved = *static_cast<Message*>(message);
+    return parcel_ptr(new parcel_of(route, std::move(id), std::move(moved)));
+  }
 
+  Message content_;
+
+ public:
   static constexpr parcel_descriptor descriptor{
       .position = meta::index_of<messages_of<Protocol>, Message>,
       .plain = &operations_of<Message>,
@@ -95,9 +105,8 @@ class parcel_of final : public message_parcel {
       .request = request_operations_of<Message>,
       .move = &move,
       .move_routed = &move_routed,
-      .ask_in = &ask_in};
-
-  Message content_;
+      .ask_in = &ask_in,
+      .pack = &pack};
 };
 
 }  // namespace casty::detail

@@ -45,8 +45,9 @@ template <class Protocol, class Message>
   if (const actor_handle* const peer = detail::peer_for(runner, message.header)) {
     ref_access::make<shard_traffic<Protocol>>(*peer).tell(std::move(message));
   } else {
-    detail::receive_parcel(runner,
-                           parcel_ptr(new parcel_of<Protocol, Message>(std::move(message))));
+    detail::receive_parcel(runner, parcel_of<Protocol, Message>::descriptor.pack(
+                                       message.header, std::move(message.entity),
+                                       __builtin_addressof(message.message)));
   }
 }
 
@@ -58,15 +59,13 @@ template <class Protocol, class Message>
       find(*runner_slot::stored_in(slot), message.header, message.entity);
   if (entity == nullptr) {
     detail::route_further<Protocol>(slot, message);
-  } else if constexpr (request<Message>) {
+  } else {
     constexpr unsigned position = meta::index_of<messages_of<Protocol>, Message>;
     envelope* const sealed = detail::seal_with<Message>(
         *entity, static_cast<std::uint16_t>(position),
         [&](void* storage) { ::new (storage) Message(std::move(message.message)); });
-    sealed->flags = message.header.sender == sender_kind::unknown ? 0 : envelope::of_ask;
+    sealed->flags = detail::flags_for(request<Message> ? message.header.sender : sender_kind{});
     detail::post_sealed<marked_urgent<Message>>(*entity, sealed);
-  } else {
-    ref_access::make<Protocol>(*entity).tell(std::move(message.message));
   }
   message.~routed();
   return step::same;
@@ -92,6 +91,8 @@ struct shard_handlers<Protocol, meta::type_list<Messages...>> {
        &handle_routed<Protocol, Messages>...}};
   static constexpr std::array<message_sealer, sizeof...(Messages)> sealers{
       &seal_decoded<Messages>...};
+  static constexpr std::array<const parcel_descriptor*, sizeof...(Messages)> parcels{
+      &parcel_of<Protocol, Messages>::descriptor...};
 };
 
 /// Everything that shard actors need of the protocol of their entities.
@@ -102,7 +103,8 @@ struct shard_protocol {
   const wire::protocol_descriptor* traffic;
   const behavior_operations* operations;  // of a shard actor
   message_readers readers;
-  const message_sealer* sealers;  // one for each reader
+  const message_sealer* sealers;            // one for each reader
+  const parcel_descriptor* const* parcels;  // likewise
 };
 
 template <class Protocol>
@@ -115,7 +117,8 @@ template <class Protocol>
           &wire::detail::descriptor_of<traffic>(),
           &shard_handlers<Protocol>::table.operations,
           detail::delivery_readers(messages_of<Protocol>{}),
-          shard_handlers<Protocol>::sealers.data()};
+          shard_handlers<Protocol>::sealers.data(),
+          shard_handlers<Protocol>::parcels.data()};
 }
 
 }  // namespace casty::detail

@@ -71,6 +71,18 @@ template <class Protocol, class... Messages>
 struct shard_messages<Protocol, meta::type_list<Messages...>>
     : protocol<shard_flush, shard_flushed, shard_call, shard_event, routed<Messages>...> {};
 
+/// Destroys a message that was sealed but not posted, and frees its envelope.
+class discarded_at_end {
+ public:
+  explicit discarded_at_end(envelope* sealed) noexcept : sealed_(sealed) {}
+  discarded_at_end(const discarded_at_end&) = delete;
+  discarded_at_end& operator=(const discarded_at_end&) = delete;
+  ~discarded_at_end();
+
+ private:
+  envelope* sealed_;
+};
+
 /// Write and read the beginning of a `routed`: all but its message.
 void begin_routed(wire::output_archive& to, const shard_header& header, const std::string& entity);
 void begin_routed(wire::input_archive& from, shard_header& header, std::string& entity);

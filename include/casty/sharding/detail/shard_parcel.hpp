@@ -50,6 +50,11 @@ struct shard_header {
   return {.sender = sender};
 }
 
+/// The flags of an envelope that a shard addresses to an entity.
+[[nodiscard]] constexpr std::uint8_t flags_for(sender_kind sender) noexcept {
+  return envelope::from_shard | (sender == sender_kind::unknown ? 0 : envelope::of_ask);
+}
+
 /// A request of `once_for` has its `request_key` behind the id in `routed::entity`, and no number.
 /// A further field would change the schema of all messages, and make each one longer.
 void append_key(std::string& entity, const request_key& key);
@@ -97,6 +102,13 @@ class shard_parcel {
     }
   }
 
+  [[nodiscard]] static void* operator new(std::size_t bytes) {
+    return allocate_block(static_cast<std::uint32_t>(bytes));
+  }
+  static void operator delete(void* block, std::size_t bytes) noexcept {
+    free_block(block, static_cast<std::uint32_t>(bytes));
+  }
+
   [[nodiscard]] virtual const std::string& entity() const noexcept = 0;
   virtual void deliver(const actor_handle& entity) = 0;
   /// The ask whose caller has sent this message. Null for a tell, also with a `reply_to`.
@@ -119,6 +131,9 @@ class shard_parcel {
   bool is_repeated = false;  // by its sender, so it need not wait in a long queue
   bool is_quiet = false;     // it does not count as a use of the entity
   bool is_urgent = false;
+  // It has started its entity, and so never comes back as late mail. Otherwise an entity that stops
+  // during its start would start without end.
+  bool is_first = false;
   // From its first wait on, it counts toward a limit of its type.
   std::atomic<std::size_t>* counted_in = nullptr;
   std::size_t counted_bytes = 0;

@@ -1,0 +1,170 @@
+// Sends that find their entity within the turn of the sender, on a simulated node.
+#include <cstdint>
+#include <functional>
+#include <numeric>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+#include "casty/runtime/trace.hpp"
+#include "casty/simulation.hpp"
+#include "runtime/scheduler/worker_pool.hpp"
+
+namespace direct_send_test {
+
+namespace {
+
+namespace behaviors = casty::behaviors;
+namespace simulation = casty::simulation;
+using casty::duration;
+
+struct Append {
+  int number;
+};
+struct Rush {
+  static constexpr bool casty_urgent = true;
+  int number;
+};
+struct Count {
+  casty::reply_to<int> reply_to;
+};
+struct Notes : casty::protocol<Append, Rush, Count> {};
+struct Go {};
+
+struct seen_notes {
+  std::optional<casty::sharded_ref<Notes>> notes;
+  std::vector<int> numbers;
+  std::vector<std::string> traces;
+};
+
+using sending = std::function<void(const casty::entity_ref<Notes>&)>;
+
+void host_notes(simulation::node& node, seen_notes& seen, const casty::mailbox& mailbox) {
+  const auto note = [&seen](int number) {
+    seen.numbers.push_back(number);
+    seen.traces.push_back(casty::current_traceparent());
+    return behaviors::same;
+  };
+  const auto entity = [note, &seen](const std::string& /*id*/) {
+    return behaviors::receive<Notes>(
+        [note](Append m) { return note(m.number); }, [note](Rush m) { return note(m.number); },
+        [&seen](const Count& /*m*/) { return static_cast<int>(seen.numbers.size()); });
+  };
+  seen.notes = node.system().spawn(
+      behaviors::sharded(entity, {.num_shards = 1, .mailbox = mailbox}), "notes");
+}
+
+[[nodiscard]] std::uint64_t routed_messages(simulation::cluster& c) {
+  const auto& pool = pool_of(*casty::detail::services_of(c[0].system()));
+  return pool.first_routing_thread.load()->handled;
+}
+
+// Lets a handler send to the running entity, at a time when the routing worker has no work. Returns
+// the number of messages that the routing worker has handled from then on.
+std::uint64_t send_from_handler(simulation::cluster& c, seen_notes& seen, const sending& send) {
+  const casty::entity_ref<Notes> entity = seen.notes.value()["a"];
+  (void)c[0].system().ask<Count>(entity).get();
+  c.run_for(duration::milliseconds(10));
+  const std::uint64_t before = routed_messages(c);
+  c[0].system()
+      .spawn(behaviors::receive<Go>([&](Go /*m*/) {
+        send(entity);
+        return behaviors::stopped;
+      }))
+      .tell(Go{});
+  c.run_for(duration::milliseconds(10));
+  return routed_messages(c) - before;
+}
+
+void run(void (*scenario)(simulation::cluster& c, seen_notes& seen),
+         const casty::mailbox& mailbox = {}) {
+  const auto program = [mailbox](simulation::node& node, seen_notes& seen) {
+    host_notes(node, seen, mailbox);
+  };
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    CAPTURE(seed);
+    (void)simulation::run<seen_notes>({.seed = seed, .nodes = 1}, program, scenario);
+  }
+}
+
+TEST_CASE("sharding/direct_send: tells of a handler pass no shard actor, and keep their order") {
+  run([](simulation::cluster& c, seen_notes& seen) {
+    std::vector<int> sent(500);
+    std::iota(sent.begin(), sent.end(), 0);
+
+    const std::uint64_t routed = send_from_handler(c, seen, [&](const auto& entity) {
+      for (const int each : sent) {
+        entity.tell(Append{each});
+      }
+    });
+
+    CHECK(seen.numbers == sent);
+    CHECK(routed == 0);
+  });
+}
+
+TEST_CASE("sharding/direct_send: a tell does not overtake one that waits for the shard actor") {
+  run([](simulation::cluster& c, seen_notes& seen) {
+    const std::uint64_t routed = send_from_handler(c, seen, [&](const auto& entity) {
+      entity.tell(Append{1});
+      seen.notes.value()["not running"].tell(Append{0});
+      entity.tell(Append{2});
+      entity.tell(Append{3});
+    });
+
+    std::erase(seen.numbers, 0);
+    CHECK(seen.numbers == std::vector{1, 2, 3});
+    CHECK(routed >= 3);
+  });
+}
+
+TEST_CASE("sharding/direct_send: an urgent message overtakes the mailbox") {
+  run([](simulation::cluster& c, seen_notes& seen) {
+    const std::uint64_t routed = send_from_handler(c, seen, [](const auto& entity) {
+      entity.tell(Append{1});
+      entity.tell(Rush{2});
+      entity.tell(Rush{3});
+    });
+
+    CHECK(seen.numbers == std::vector{2, 3, 1});
+    CHECK(routed == 0);
+  });
+}
+
+TEST_CASE("sharding/direct_send: a bounded mailbox keeps its capacity") {
+  const auto scenario = [](simulation::cluster& c, seen_notes& seen) {
+    const std::uint64_t routed = send_from_handler(c, seen, [](const auto& entity) {
+      for (const int each : {1, 2, 3, 4}) {
+        entity.tell(Append{each});
+      }
+    });
+
+    CHECK(seen.numbers == std::vector{1, 2});
+    CHECK(routed == 0);
+  };
+  run(scenario, {.capacity = 2});
+}
+
+TEST_CASE("sharding/direct_send: a message keeps the trace of its sender") {
+  run([](simulation::cluster& c, seen_notes& seen) {
+    const std::string trace_id = "4bf92f3577b34da6a3ce929d0e0e4736";
+
+    const std::uint64_t routed = send_from_handler(c, seen, [&](const auto& entity) {
+      entity.tell(Append{1});
+      const casty::trace_scope traced("00-" + trace_id + "-00f067aa0ba902b7-01");
+      entity.tell(Append{2});
+    });
+
+    REQUIRE(seen.traces.size() == 2);
+    CHECK(seen.traces[0].empty());
+    CHECK(seen.traces[1].find(trace_id) != std::string::npos);
+    CHECK(routed == 0);
+  });
+}
+
+}  // namespace
+
+}  // namespace direct_send_test
