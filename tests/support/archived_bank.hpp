@@ -129,7 +129,8 @@ inline casty::sharding_options options_for(const bank_plan& plan, const casty::j
 // With an even seed, snapshots are only a cache, as by default.
 inline casty::sharded_ref<Account> host_accounts(const bank_plan& plan, simulation::node& node,
                                                  const casty::journal& journal) {
-  casty::entity_options options = hosted_like(options_for(plan, journal));
+  casty::entity_options options =
+      hosted_like(options_for(plan, journal), keeps_admission(plan.seed));
   if (plan.seed % 2 != 0) {
     options.snapshots = {.events = 3, .keep = 1, .deletes_events = true};
   }

@@ -60,7 +60,8 @@ casty::sharded_ref<Wallet> open_wallets(simulation::node& node, const run_settin
             return m.booking;
           },
           [](const bookings& booked, const Audit& /*m*/) { return booked; }));
-  return node.system().host(casty::entity_type<Wallet>("wallets"), hosted, hosted_like(options));
+  return node.system().host(casty::entity_type<Wallet>("wallets"), hosted,
+                            hosted_like(options, chosen.has_admission));
 }
 
 // A paused former owner handles its mailbox late, so each incarnation checks the order by itself.
@@ -312,7 +313,9 @@ bool do_only_members_own(const client_run& run, unsigned member) {
 }  // namespace
 
 run_settings::run_settings(std::uint64_t seed, unsigned members, unsigned clients)
-    : options(three_founders(seed, members + clients)), hosts_wallets(is_hosted_seed(seed)) {
+    : options(three_founders(seed, members + clients)),
+      hosts_wallets(is_hosted_seed(seed)),
+      has_admission(keeps_admission(seed)) {
   options.length = {};
   options.clients = clients;
   options.client.seed_nodes = options.node.seed_nodes;

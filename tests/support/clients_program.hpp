@@ -70,6 +70,7 @@ struct run_settings {
   casty::sharding_options recorders = {.num_shards = 6};
   bool replicates_wallets = false;
   bool hosts_wallets;  // otherwise they have the older form
+  bool has_admission;  // of hosted wallets
 };
 
 struct node_handles {

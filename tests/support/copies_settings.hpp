@@ -34,6 +34,7 @@ class drawn_settings {
       use_outside_log();
     }
     program.is_hosted = is_hosted_seed(seed);
+    program.has_admission = keeps_admission(seed);
     program.is_durable = one_in(2);
     program.replication = {.replicas = one_in(8) ? 3U : 2U,
                            .ack_timeout = scaled(duration::seconds(5))};

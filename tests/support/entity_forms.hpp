@@ -22,17 +22,26 @@ inline void expect_both_forms(casty::simulation::cluster& c, bool is_hosted) {
   c.sometimes("the entities have the older form", [is_hosted] { return !is_hosted; });
 }
 
-/// The same storage and placement for `host`. Fault scenarios promise that requests outlast a
-/// pause, so nothing is refused or skipped; the backlog scenarios test those limits.
-[[nodiscard]] inline casty::entity_options hosted_like(const casty::sharding_options& older) {
-  return {.name_prefix = older.name_prefix,
-          .num_shards = older.num_shards,
-          .journal = older.journal,
-          .replication = older.replication,
-          .mailbox = older.mailbox,
-          .passivate_after = older.passivate_after,
-          .skips_late = false,
-          .wait_max = casty::duration()};
+/// True for 3 of the 5 hosted seeds among 11. Their types refuse and skip asks, as by default. With
+/// the other seeds, each request outlasts a pause, and so meets more faults.
+[[nodiscard]] constexpr bool keeps_admission(std::uint64_t seed) noexcept {
+  return seed % 11 == 3 || seed % 11 == 5 || seed % 11 == 9;
+}
+
+/// The same storage and placement for `host`.
+[[nodiscard]] inline casty::entity_options hosted_like(const casty::sharding_options& older,
+                                                       bool has_admission) {
+  casty::entity_options hosted{.name_prefix = older.name_prefix,
+                               .num_shards = older.num_shards,
+                               .journal = older.journal,
+                               .replication = older.replication,
+                               .mailbox = older.mailbox,
+                               .passivate_after = older.passivate_after};
+  if (!has_admission) {
+    hosted.skips_late = false;
+    hosted.wait_max = casty::duration();
+  }
+  return hosted;
 }
 
 /// Like `casty::passivate`, for a hosted handler. Scenarios need it to force a recovery.

@@ -182,6 +182,7 @@ simulation::report run_episodes(std::uint64_t seed, const std::vector<action>& a
   settings program = draw_program(drawn, static_cast<storage>(seed % 4));
   if (is_hosted_seed(seed) && program.kind != storage::pinned) {
     program.is_hosted = true;
+    program.has_admission = keeps_admission(seed);
     program.has_coroutines = program.remembers = false;
   }
   return simulation::run<state>(

@@ -300,7 +300,7 @@ casty::entity_behavior<Account> hosted_account(simulation::node& node, history& 
 
 casty::sharded_ref<Account> host_accounts(simulation::node& node, history& seen,
                                           const casty::sharding_options& older) {
-  casty::entity_options options = hosted_like(older);
+  casty::entity_options options = hosted_like(older, seen.program.has_admission);
   options.name_prefix = "accounts/";
   options.snapshots = seen.program.snapshots;
   if (seen.program.commands_per_write == 1) {

@@ -112,6 +112,7 @@ struct settings {
   bool has_other_journal = false;  // than `sharding_options::journal`
   bool clocks_jump = false;        // so the times of intervals are not checked
   bool is_hosted = false;          // not with pinned shards, coroutines, scripts or `remembers`
+  bool has_admission = false;      // of hosted accounts
 };
 
 /// The controls and observations of one run.

@@ -54,7 +54,7 @@ auto list_events(history& seen) {
 // Batches and snapshots have their defaults, unless the settings exclude those.
 casty::sharded_ref<List> host_lists(simulation::node& node, const casty::sharding_options& older,
                                     history& seen) {
-  casty::entity_options options = hosted_like(older);
+  casty::entity_options options = hosted_like(older, seen.program.has_admission);
   if (seen.program.commands_per_write == 1) {
     options.commands_per_write = 1;
   }

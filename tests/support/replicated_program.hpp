@@ -58,6 +58,7 @@ struct settings {
   std::uint32_t padding = 0;
   bool has_clients = true;
   bool is_hosted = false;
+  bool has_admission = false;  // of hosted lists
 };
 
 /// A reply has shown this value at this position of a list.

@@ -33,6 +33,7 @@ class drawn_run {
     options.node.data_dir = one_of({"", "data"});
     options.node.profile = one_of({casty::cluster_profile::standard, casty::cluster_profile::fast});
     program.is_hosted = is_hosted_seed(seed);
+    program.has_admission = keeps_admission(seed);
     program.is_durable = one_of({false, true});
     program.replication.replicas = one_of({1U, 2U, 2U});
     program.replication.min_acks = one_of<std::optional<std::uint32_t>>({std::nullopt, 1U});
