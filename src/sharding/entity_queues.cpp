@@ -30,6 +30,14 @@ void entity_queues::push_earlier(const std::string& id, parcel_list earlier) {
   }
 }
 
+void entity_queues::set_epoch(std::uint64_t epoch) noexcept {
+  for (const auto& [id, queue] : queues_) {
+    for (const parcel_ptr& each : queue) {
+      each->header.epoch = epoch;
+    }
+  }
+}
+
 parcel_list entity_queues::take(const std::string& id) {
   const auto taken = queues_.extract(id);
   return taken.empty() ? parcel_list() : std::move(taken.mapped());

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <string>
 
@@ -23,6 +24,7 @@ class entity_queues {
   void push(parcel_ptr parcel);
   /// Puts messages before those that wait for the entity.
   void push_earlier(const std::string& id, parcel_list earlier);
+  void set_epoch(std::uint64_t epoch) noexcept;
   [[nodiscard]] parcel_list take(const std::string& id);
   /// The messages of each entity keep their order.
   [[nodiscard]] parcel_list take_all();

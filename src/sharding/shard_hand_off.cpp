@@ -163,7 +163,8 @@ void shard::deliver_while_closing(const std::function<bool(const shard_parcel&)>
 }
 
 // A blocking ask overtakes only messages that cannot be from its sender. An earlier message of an
-// unknown sender comes first, and so do all earlier messages of that member to the entity.
+// unknown sender comes first, and so do all earlier messages of that member to the entity. Late
+// mail may be from any member.
 void shard::deliver_blocking_asks() {
   has_blocking_asks_ = false;
   if (!hand_off_.delivers_some()) {
@@ -171,12 +172,18 @@ void shard::deliver_blocking_asks() {
   }
   // By member and entity: whether all earlier messages are needed.
   std::map<std::pair<std::uint64_t, std::string_view>, bool> paths;
+  std::set<std::string_view> asked_entities;
   std::set<const shard_parcel*> chosen;
   for (auto each = kept_.rbegin(); each != kept_.rend(); ++each) {
     const shard_parcel& parcel = **each;
     const std::pair path(parcel.header.origin, std::string_view(parcel.entity()));
     if (is_blocking(parcel)) {
       paths.try_emplace(path, false);
+      asked_entities.insert(parcel.entity());
+      chosen.insert(&parcel);
+    } else if (parcel.header.is_forwarded && parcel.header.origin == self_ &&
+               asked_entities.contains(parcel.entity())) {
+      paths.insert_or_assign(path, true);
       chosen.insert(&parcel);
     } else if (const auto found = paths.find(path); found != paths.end()) {
       found->second = found->second || (parcel.header.sender != sender_kind::not_an_entity &&

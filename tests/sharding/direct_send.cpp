@@ -31,7 +31,8 @@ struct Rush {
 struct Count {
   casty::reply_to<int> reply_to;
 };
-struct Notes : casty::protocol<Append, Rush, Count> {};
+struct Renew {};
+struct Notes : casty::protocol<Append, Rush, Count, Renew> {};
 struct Go {};
 
 struct seen_notes {
@@ -48,9 +49,13 @@ void host_notes(simulation::node& node, seen_notes& seen, const casty::mailbox& 
     seen.traces.push_back(casty::current_traceparent());
     return behaviors::same;
   };
-  const auto entity = [note, &seen](const std::string& /*id*/) {
+  const auto entity = [note, &seen](const std::string& id) {
     return behaviors::receive<Notes>(
         [note](Append m) { return note(m.number); }, [note](Rush m) { return note(m.number); },
+        [&seen, id](Renew /*m*/) {
+          seen.notes.value()[id].tell(Append{7});
+          return behaviors::stopped;
+        },
         [&seen](const Count& /*m*/) { return static_cast<int>(seen.numbers.size()); });
   };
   seen.notes = node.system().spawn(
@@ -118,6 +123,14 @@ TEST_CASE("sharding/direct_send: a tell does not overtake one that waits for the
     std::erase(seen.numbers, 0);
     CHECK(seen.numbers == std::vector{1, 2, 3});
     CHECK(routed >= 3);
+  });
+}
+
+TEST_CASE("sharding/direct_send: an entity can send to its next incarnation") {
+  run([](simulation::cluster& c, seen_notes& seen) {
+    (void)send_from_handler(c, seen, [](const auto& entity) { entity.tell(Renew{}); });
+
+    CHECK(seen.numbers == std::vector{7});
   });
 }
 

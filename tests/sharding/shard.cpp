@@ -50,6 +50,14 @@ struct owned_shard {
     parcel->header = header;
     shard.receive(std::move(parcel));
   }
+  // The entity that has started last returns a message, and ends.
+  void end_with_late(int number, std::uint64_t run = 1) {
+    casty::sharding::parcel_list late;
+    late.push_back(std::make_unique<numbered_parcel>(number, delivered));
+    late.back()->header = shard.header_of_late_mail();
+    shard.take_late({}, std::move(late));
+    shard.entity_ended("alice", run);
+  }
   void pass(int milliseconds) {
     for (int passed = 0; passed < milliseconds; passed += 20) {
       shard.woken(shard_timer::retry);
@@ -102,28 +110,25 @@ TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a renewal of the lease does not 
 }
 
 TEST_CASE_FIXTURE(owned_shard, "sharding/shard: late mail goes before the messages that wait") {
-  const auto return_late = [this] {
-    casty::sharding::parcel_list late;
-    late.push_back(std::make_unique<numbered_parcel>(2, delivered));
-    late.back()->header = shard.own_header();
-    shard.take_late({}, std::move(late));
-    shard.entity_ended("alice", 1);
-  };
   tell(1);
   shard.entity_leaves({});
   CHECK(shard.entity_for({}, "alice", true) == nullptr);
   tell(3);
 
-  SUBCASE("the shard is open") { return_late(); }
+  SUBCASE("the shard is open") { end_with_late(2); }
   SUBCASE("the lease has lapsed") {
     host.checks_without_lease = 1;
-    return_late();
+    end_with_late(2);
     pass(20);
+  }
+  SUBCASE("the entity has stopped for lack of a lease") {
+    shard.entity_stops({}, casty::detail::entity_end::no_lease, 0);
+    end_with_late(2);
   }
   SUBCASE("the shard drains, and is released to this node again") {
     shard.move_requested(5, 2);
     shard.woken(shard_timer::drain);
-    return_late();
+    end_with_late(2);
     CHECK(host.new_owners == std::vector<std::uint64_t>{2});
     CHECK(shard.waiting() == 2);
     shard.owner_changed({.epoch = 6, .member = 1, .address = host.own_address});
@@ -131,6 +136,34 @@ TEST_CASE_FIXTURE(owned_shard, "sharding/shard: late mail goes before the messag
 
   CHECK(delivered == std::vector{1, 2, 3});
   CHECK(host.starts == 2);
+}
+
+TEST_CASE_FIXTURE(owned_shard, "sharding/shard: no blocking ask overtakes late mail") {
+  shard.list_opened({"bob"});  // it keeps the shard from its release
+  tell(1);
+  shard.move_requested(5, 2);
+  shard.entity_leaves({});
+  host.checks_without_lease = 1;
+  end_with_late(2, 2);
+
+  receive(3, {.epoch = 5, .origin = 2, .sender = sender_kind::closing_entity});
+  shard.woken(shard_timer::blocking_asks);
+
+  CHECK(delivered == std::vector{1, 2, 3});
+}
+
+TEST_CASE_FIXTURE(owned_shard, "sharding/shard: the queue of an entity outlasts a new epoch") {
+  tell(1);
+  shard.passivate({});
+  receive(2, {.epoch = 5, .origin = 2});
+  shard.owner_changed({.epoch = 6, .member = 1, .address = host.own_address});
+  receive(3, {.epoch = 6, .origin = 2});
+
+  host.checks_without_lease = 1;
+  shard.entity_ended("alice", 1);
+  pass(20);
+
+  CHECK(delivered == std::vector{1, 2, 3});
 }
 
 TEST_CASE_FIXTURE(owned_shard, "sharding/shard: a node that is cut off fails only plain asks") {
