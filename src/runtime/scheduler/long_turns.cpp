@@ -16,18 +16,19 @@ namespace {
 // Bounds the time of one deal.
 constexpr unsigned dealt_actors_max = 8192;
 
-// The actors for one of the idle workers. The first actor with the job stays, and runs next.
+// The actors for one of the idle workers. If there are enough workers, only the actor that has had
+// the job stays. Then each actor has a worker for its next job.
 [[nodiscard]] leaving_actors share_of_jobs(const run_queue& runnable, const message_operations* job,
-                                           std::size_t idle_workers) {
+                                           const cell* staying, std::size_t idle_workers) {
   std::vector<cell*> waiting;
   runnable.visit(dealt_actors_max, [&](cell* actor) {
     const envelope* const next = actor->mail.first();
-    if (next != nullptr && next->operations == job && may_leave(actor)) {
+    if (next != nullptr && next->operations == job && actor != staying && may_leave(actor)) {
       waiting.push_back(actor);
     }
   });
   leaving_actors share;
-  if (waiting.size() > 1) {
+  if (!waiting.empty()) {
     const std::size_t size = std::max<std::size_t>(waiting.size() / (idle_workers + 1), 1);
     for (cell* const each : std::span(waiting).last(size)) {
       share.add(each);
@@ -47,7 +48,8 @@ void worker::deal_jobs() noexcept {
       if (idle_workers == 0) {
         break;
       }
-      const leaving_actors share = share_of_jobs(runnable_, dealt_job_, idle_workers);
+      const leaving_actors share =
+          share_of_jobs(runnable_, dealt_job_, last_interrupted_, idle_workers);
       if (share.all().empty() || !offer_actors(share)) {
         break;
       }

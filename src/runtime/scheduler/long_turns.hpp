@@ -37,11 +37,15 @@ class job_detector {
   /// @param type  Of the message that has ended a long round; null after a short round.
   [[nodiscard]] bool is_job(const message_operations* type, std::int64_t round_ns) noexcept {
     const bool is_repeated = std::exchange(last_type_, type) == type;
-    return type != nullptr && (is_repeated || round_ns >= certainly_long_ns);
+    if (type != nullptr && (is_repeated || round_ns >= certainly_long_ns)) {
+      last_job_ = type;
+    }
+    return type != nullptr && type == last_job_;
   }
 
  private:
   const message_operations* last_type_ = nullptr;
+  const message_operations* last_job_ = nullptr;  // one long round is enough for it from now on
 };
 
 }  // namespace casty::detail

@@ -1,9 +1,14 @@
 // Real threads, each with a clock that only its handlers advance.
 #include "runtime/scheduler/long_turns.hpp"
 
+#include <algorithm>
+#include <atomic>
+#include <bit>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <thread>
 #include <vector>
 
@@ -47,10 +52,22 @@ casty::task<casty::behavior<Start>> ask_children(casty::actor_context<Start>& ct
   while (pool.workers_wanting_work != pool.workers.size() - 1) {
     std::this_thread::yield();
   }
-  const auto work = [length](const Job& /*m*/) {
+  // A job lasts until each worker that should get one has begun it. No worker can take a second
+  // share before.
+  const auto used = std::make_shared<std::atomic<unsigned>>(0);  // a bit for each worker
+  const auto expected =
+      static_cast<int>(length == duration() ? 0 : std::min<std::size_t>(count, 4));
+  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+  const auto work = [=](const Job& /*m*/) {
+    detail::worker& own = *detail::worker::current();
+    const bool is_first = used->fetch_or(1U << own.number) == 0;
+    while (!is_first && std::popcount(used->load()) < expected &&
+           std::chrono::steady_clock::now() < end) {
+      std::this_thread::yield();
+    }
     work_clock::worked() = work_clock::worked() + length;
-    (void)detail::worker::current()->interrupt_turn();  // as after a real millisecond
-    return detail::worker::current()->number;
+    (void)own.interrupt_turn();  // as after a real millisecond
+    return own.number;
   };
   std::vector<casty::actor_ref<Job>> children;
   children.reserve(count);
@@ -85,9 +102,11 @@ std::map<unsigned, int> jobs_by_worker(std::size_t children, duration length) {
 }
 
 TEST_CASE("runtime/scheduler/long_turns: after one long job, the other children use all workers") {
-  const std::map<unsigned, int> counts = jobs_by_worker(5, duration::milliseconds(100));
+  for (const std::size_t children : {2U, 4U, 12U}) {
+    const std::map<unsigned, int> counts = jobs_by_worker(children, duration::milliseconds(100));
 
-  CHECK(counts.size() == 4);
+    CHECK(counts.size() == std::min<std::size_t>(children, 4));
+  }
 }
 
 TEST_CASE("runtime/scheduler/long_turns: cheap children stay with their parent") {
@@ -105,7 +124,8 @@ TEST_CASE("runtime/scheduler/long_turns: a round that others may have caused has
   CHECK_FALSE(jobs.is_job(&job, doubtful_ns));
   CHECK(jobs.is_job(&job, doubtful_ns));
   CHECK_FALSE(jobs.is_job(&other, doubtful_ns));
-  CHECK(jobs.is_job(&job, detail::certainly_long_ns));
+  CHECK(jobs.is_job(&job, doubtful_ns));  // it is known by now
+  CHECK(jobs.is_job(&other, detail::certainly_long_ns));
 }
 
 }  // namespace
