@@ -82,8 +82,12 @@ void take_back(shard_runner& runner, const actor_handle& entity, late_messages& 
   }
   parcel_list parcels;
   while (!late.empty()) {
-    parcels.push_back(
-        parcel_from(late.take_first(), runner.type().protocol, *id, logic.header_of_late_mail()));
+    try {
+      parcels.push_back(
+          parcel_from(late.take_first(), runner.type().protocol, *id, logic.header_of_late_mail()));
+    } catch (...) {
+      detail::report_failed_move();
+    }
   }
   logic.take_late(entity, std::move(parcels));
 }

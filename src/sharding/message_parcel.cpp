@@ -1,12 +1,15 @@
 #include "casty/sharding/detail/message_parcel.hpp"
 
 #include <cstdint>
+#include <exception>
 #include <memory>
 #include <string>
 #include <utility>
 #include <variant>
 
+#include "runtime/messaging/ask_queue.hpp"
 #include "runtime/messaging/identified_requests.hpp"
+#include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
 #include "sharding/request_identity.hpp"
 #include "sharding/watcher_asks.hpp"
@@ -25,6 +28,13 @@ envelope* empty_envelope(const actor_handle& to, std::uint16_t tag,
 
 }  // namespace
 
+void report_failed_move() noexcept {
+  if (const worker* const own = worker::current()) {
+    own->system.log.write_exception("a message could not be moved to its entity",
+                                    std::current_exception());
+  }
+}
+
 message_parcel::message_parcel(const parcel_descriptor& type, const shard_header& route,
                                std::string&& id, void* message)
     : shard_parcel(route), type_(type), id_(std::move(id)), message_(message) {
@@ -36,10 +46,12 @@ message_parcel::~message_parcel() = default;
 
 const std::string& message_parcel::entity() const noexcept { return id_; }
 
-void message_parcel::deliver(const actor_handle& entity) {
+void message_parcel::deliver(const actor_handle& entity) try {
   const identified_request request = identity();  // before the message is moved
   envelope* const sealed = seal_for(entity, type_.position);
   request.operations != nullptr ? post_identified(request, sealed) : post_message(entity, sealed);
+} catch (...) {
+  report_failed_move();
 }
 
 const ask_state* message_parcel::ask() const noexcept {
@@ -49,7 +61,14 @@ const ask_state* message_parcel::ask() const noexcept {
 void message_parcel::deliver_ask(const actor_handle& entity,
                                  const std::shared_ptr<ask_queue>& queue) {
   const identified_request request = identity();  // before the message is moved
-  post_ask(request, seal_for(entity, type_.position), queue);
+  try {
+    post_ask(request, seal_for(entity, type_.position), queue);
+  } catch (...) {
+    report_failed_move();
+    if (queue != nullptr) {
+      queue->note_left();
+    }
+  }
 }
 
 // Has the steps of `actor_ref<shard_traffic<Protocol>>::tell`.
@@ -64,13 +83,16 @@ void message_parcel::send(const actor_handle& peer) {
     type_.move_routed(payload_address(open), header, id_, message_);
   } catch (...) {
     withdraw_message(peer, open);
-    throw;
+    report_failed_move();
+    return;
   }
   post_message(peer, open);
 }
 
-void message_parcel::drop(const actor_handle& shard, dead_letter_reason reason) {
+void message_parcel::drop(const actor_handle& shard, dead_letter_reason reason) try {
   drop_unsent(seal_for(shard, 0), reason);
+} catch (...) {
+  report_failed_move();
 }
 
 identified_request message_parcel::identity() const noexcept {

@@ -1,8 +1,10 @@
 // Sends that find their entity within the turn of the sender, on a simulated node.
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <numeric>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <utility>
 #include <vector>
@@ -32,7 +34,37 @@ struct Count {
   casty::reply_to<int> reply_to;
 };
 struct Renew {};
-struct Notes : casty::protocol<Append, Rush, Count, Renew> {};
+// NOLINTBEGIN(bugprone-forwarding-reference-overload,bugprone-exception-escape)
+// NOLINTBEGIN(performance-noexcept-move-constructor,cppcoreguidelines-noexcept-move-operations)
+struct Fragile {
+  Fragile() = default;
+  template <class Number>
+  explicit Fragile(Number&& given) : number(std::forward<Number>(given)) {}
+  Fragile(const Fragile&) = default;
+  Fragile(Fragile&& other) : number(other.number) {
+    if (--moves_left() == 0) {
+      throw std::runtime_error("as requested");
+    }
+  }
+  Fragile& operator=(const Fragile&) = default;
+  Fragile& operator=(Fragile&&) = default;
+  ~Fragile() = default;
+
+  /// The move that makes it 0 throws.
+  [[nodiscard]] static int& moves_left() noexcept {
+    static int left = 0;
+    return left;
+  }
+  template <class Archive>
+  void serialize(Archive& archive) {
+    archive(number);
+  }
+
+  int number = 0;
+};
+// NOLINTEND(performance-noexcept-move-constructor,cppcoreguidelines-noexcept-move-operations)
+// NOLINTEND(bugprone-forwarding-reference-overload,bugprone-exception-escape)
+struct Notes : casty::protocol<Append, Rush, Count, Renew, Fragile> {};
 struct Go {};
 
 struct seen_notes {
@@ -52,6 +84,7 @@ void host_notes(simulation::node& node, seen_notes& seen, const casty::mailbox& 
   const auto entity = [note, &seen](const std::string& id) {
     return behaviors::receive<Notes>(
         [note](Append m) { return note(m.number); }, [note](Rush m) { return note(m.number); },
+        [note](const Fragile& m) { return note(m.number); },
         [&seen, id](Renew /*m*/) {
           seen.notes.value()[id].tell(Append{7});
           return behaviors::stopped;
@@ -159,6 +192,61 @@ TEST_CASE("sharding/direct_send: a bounded mailbox keeps its capacity") {
     CHECK(routed == 0);
   };
   run(scenario, {.capacity = 2});
+}
+
+TEST_CASE("sharding/direct_send: no subscriber runs within the send of a handler") {
+  const auto scenario = [](simulation::cluster& c, seen_notes& seen) {
+    bool is_sending = false;
+    std::vector<bool> calls;
+    casty::event_stream events = c[0].system().event_stream();
+    const casty::scoped_subscription subscribed(
+        events,
+        events.subscribe([&](const casty::dead_letter& /*lost*/) { calls.push_back(is_sending); }));
+
+    (void)send_from_handler(c, seen, [&](const auto& entity) {
+      is_sending = true;
+      for (const int each : {1, 2, 3, 4}) {
+        entity.tell(Append{each});
+      }
+      is_sending = false;
+    });
+
+    CHECK(calls == std::vector{false, false});
+  };
+  run(scenario, {.capacity = 2});
+}
+
+TEST_CASE("sharding/direct_send: a message is copied, also beside a constructor template") {
+  run([](simulation::cluster& c, seen_notes& seen) {
+    (void)send_from_handler(c, seen, [](const auto& entity) {
+      Fragile named(5);
+      entity.tell(named);
+    });
+
+    CHECK(seen.numbers == std::vector{5});
+  });
+}
+
+TEST_CASE("sharding/direct_send: a move that throws in the shard actor loses only its message") {
+  run([](simulation::cluster& c, seen_notes& seen) {
+    int lost = 0;
+    for (const int failing_move : {1, 2, 3, 4, 5}) {
+      for (const std::string& id : {std::string("a"), std::to_string(failing_move)}) {
+        const casty::entity_ref<Notes> entity = seen.notes.value()[id];
+        Fragile message(1);
+        entity.tell(message);
+        const std::size_t before = seen.numbers.size();
+        Fragile::moves_left() = failing_move;
+
+        const casty::result<int> count = c[0].system().ask<Count>(entity).wait();
+
+        Fragile::moves_left() = 0;
+        REQUIRE(count.has_value());
+        lost += seen.numbers.size() == before ? 1 : 0;
+      }
+    }
+    CHECK(lost >= 3);
+  });
 }
 
 TEST_CASE("sharding/direct_send: a message keeps the trace of its sender") {

@@ -7,6 +7,7 @@
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/messaging/traced_messages.hpp"
+#include "runtime/messaging/urgent_messages.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
@@ -111,16 +112,22 @@ bool deliver_to_borrower(worker& routing, envelope* message) noexcept {
 }
 
 // Messages of the held actor to an actor of this worker may still be in this worker's inbox. The
-// same holds for an actor that migrates to this worker.
+// same holds for an actor that migrates to this worker. The cell of an actor that has ended may
+// belong to another system, so this worker makes that dead letter, after the turn.
 void idle_routing_actor::post_through_inbox(envelope* message) noexcept {
-  if (home_of(message->actor) != sender_->inbox) {
-    post(message);
-  } else {
-    if (message->kind == envelope_kind::urgent) {
+  const cell* const receiver = message->actor;
+  const bool is_urgent = message->kind == envelope_kind::urgent;
+  attach_trace(message);
+  if (home_of(receiver) == sender_->inbox || load(receiver->generation) != message->generation) {
+    send_to(*sender_->inbox, message);
+    if (is_urgent) {
       sender_->end_turn_early();
     }
-    attach_trace(message);
-    send_to(*sender_->inbox, message);
+  } else {
+    push_to_other_worker(message);
+    if (is_urgent) {
+      interrupt_worker_of(receiver);
+    }
   }
   release();
 }

@@ -63,15 +63,17 @@ class idle_routing_actor {
 
   [[nodiscard]] bool is_held() const noexcept { return held_ != nullptr; }
   /// Posts a message behind all that the held actor has sent to its receiver, and before all that
-  /// it will send. Ends the hold.
+  /// it will send. Ends the hold. It makes no dead letter, because that may call subscribers and
+  /// the callbacks of futures, while the handler of the sender holds its locks.
   void post_in_order(envelope* message) noexcept {
     cell* const receiver = message->actor;
     if (__atomic_load_n(&receiver->owner, __ATOMIC_ACQUIRE) != sender_->inbox ||
+        load(receiver->generation) != message->generation || (receiver->flags & watchful) != 0 ||
         !sender_->inbox->empty()) [[unlikely]] {
       post_through_inbox(message);
       return;
     }
-    release();  // later messages wait in the inbox, and a dead letter may call a subscriber
+    release();  // later messages of the held actor wait in the inbox
     post_message({receiver, message->generation, 0}, message);
   }
 

@@ -66,7 +66,7 @@ class short_entity final
   template <class Message>
   [[nodiscard]] task<behavior<typename shell::inner>> handle(Message& message) {
     static constexpr command_handler handler = handler_of<Message>();
-    return shell::as_typed(this->run(&message, handler));
+    return shell::as_typed(this->run(__builtin_addressof(message), handler));
   }
 
  private:

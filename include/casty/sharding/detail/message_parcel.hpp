@@ -28,6 +28,10 @@ struct parcel_descriptor {
   parcel_ptr (*pack)(const shard_header& header, std::string&& id, void* message);
 };
 
+/// Logs the current exception, which the constructor of a message has thrown in a shard actor. That
+/// message is lost, but the shard continues.
+void report_failed_move() noexcept;
+
 class message_parcel : public shard_parcel {
  public:
   message_parcel(const message_parcel&) = delete;

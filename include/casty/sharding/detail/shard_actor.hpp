@@ -42,13 +42,19 @@ void receive_parcel(sharding::shard_runner& runner, parcel_ptr parcel);
 template <class Protocol, class Message>
 [[gnu::noinline]] void route_further(void* slot, routed<Message>& message) {
   sharding::shard_runner& runner = *runner_slot::stored_in(slot);
-  if (const actor_handle* const peer = detail::peer_for(runner, message.header)) {
-    ref_access::make<shard_traffic<Protocol>>(*peer).tell(std::move(message));
-  } else {
-    detail::receive_parcel(runner, parcel_of<Protocol, Message>::descriptor.pack(
-                                       message.header, std::move(message.entity),
-                                       __builtin_addressof(message.message)));
+  parcel_ptr parcel;
+  try {
+    if (const actor_handle* const peer = detail::peer_for(runner, message.header)) {
+      ref_access::make<shard_traffic<Protocol>>(*peer).tell(std::move(message));
+      return;
+    }
+    parcel = parcel_of<Protocol, Message>::descriptor.pack(
+        message.header, std::move(message.entity), __builtin_addressof(message.message));
+  } catch (...) {
+    detail::report_failed_move();
+    return;
   }
+  detail::receive_parcel(runner, std::move(parcel));
 }
 
 template <class Protocol, class Message>
@@ -61,11 +67,15 @@ template <class Protocol, class Message>
     detail::route_further<Protocol>(slot, message);
   } else {
     constexpr unsigned position = meta::index_of<messages_of<Protocol>, Message>;
-    envelope* const sealed = detail::seal_with<Message>(
-        *entity, static_cast<std::uint16_t>(position),
-        [&](void* storage) { ::new (storage) Message(std::move(message.message)); });
-    sealed->flags = detail::flags_for(request<Message> ? message.header.sender : sender_kind{});
-    detail::post_sealed<marked_urgent<Message>>(*entity, sealed);
+    try {
+      envelope* const sealed = detail::seal_with<Message>(
+          *entity, static_cast<std::uint16_t>(position),
+          [&](void* storage) { ::new (storage) Message(std::move(message.message)); });
+      sealed->flags = detail::flags_for(request<Message> ? message.header.sender : sender_kind{});
+      detail::post_sealed<marked_urgent<Message>>(*entity, sealed);
+    } catch (...) {
+      detail::report_failed_move();
+    }
   }
   message.~routed();
   return step::same;
