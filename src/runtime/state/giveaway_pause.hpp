@@ -46,7 +46,7 @@ class giveaway_pause {
   // A giveaway and its join take 1 to 2 ms: see `bench_concurrent_sorted_list`.
   static constexpr std::int64_t first_pause_ns = 16'000'000;
   static constexpr std::int64_t pause_ns_max = 4'000'000'000;
-  static constexpr std::int64_t growth = 4;
+  static constexpr std::int64_t growth = 16;
 
   void note_undone(std::int64_t now) noexcept {
     if (taker_ != nullptr && now - given_at_ < undone_within_ns) {

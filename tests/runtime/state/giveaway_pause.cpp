@@ -31,7 +31,7 @@ struct busy_worker {
 };
 
 TEST_CASE_FIXTURE(busy_worker, "runtime/state/giveaway_pause: each return makes the pause longer") {
-  for (const std::int64_t expected : {16, 64, 256, 1024, 4000, 4000}) {
+  for (const std::int64_t expected : {16, 256, 4000, 4000}) {
     CHECK(pause_after_return() == expected);
   }
 }
