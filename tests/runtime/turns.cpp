@@ -214,6 +214,9 @@ struct handler_clock final : casty::clock {
   std::atomic<int> passed_ms{0};
 };
 
+// A child whose next message had the type of the long one would count as a job, and leave at once.
+struct Note {};
+
 // Sends 12 messages of this length to a parent, one at a time. Returns after how many of them its
 // child has run on the same thread.
 int messages_beside_child(int length_ms) {
@@ -223,14 +226,14 @@ int messages_beside_child(int length_ms) {
   interrupted_threads threads(2);
   casty::actor_system system({.name = "turns"}, {&clock, &threads, &threads.threads});
   const auto parent = system.spawn(behaviors::setup<Work>([&](casty::actor_context<Work>& ctx) {
-    const auto child = ctx.spawn(behaviors::receive<Work>([&](Work) {
+    const auto child = ctx.spawn(behaviors::receive<Note>([&](Note) {
       beside += std::this_thread::get_id() == parent_thread.load() ? 1 : 0;
       return behaviors::same;
     }));
     return behaviors::receive<Work>([&, child](Work) {
       threads.parked.wait(0);  // the other worker has requested work
       parent_thread = std::this_thread::get_id();
-      child.tell(Work{});
+      child.tell(Note{});
       clock.passed_ms += length_ms;
       threads.loops->interrupt_turns();
       return behaviors::same;
