@@ -69,6 +69,18 @@ struct value_may_not_fit_the_reply;
 template <class Message, class State>
 struct handler_changes_only_a_copy_of_the_state;
 
+// Warnings that casty does not give any more. A program may have specialized them to silence them.
+template <class Protocol>
+struct protocol_stays_local {
+  template <class...>
+  static constexpr void warning() {}
+};
+template <class Request>
+struct inherited_reply_is_not_returned {
+  template <class...>
+  static constexpr void warning() {}
+};
+
 using sending [[deprecated("use casty::pending_send")]] = pending_send;
 
 template <class Message>

@@ -102,12 +102,6 @@ template <class... Fields>
 constexpr bool are_no_askers = (implies_same<void, With<Fields, std::string>> && ...);
 static_assert(are_no_askers<Money, std::any, char[200], int&, casty::actor_ref<Tick>>);
 
-using casty::detail::looks_like_reply;
-static_assert(looks_like_reply<int, Count> && looks_like_reply<long, Built>);
-static_assert(looks_like_reply<int, Inherited>);
-static_assert(!looks_like_reply<long, With<int, casty::reply_to<bool>>>);
-static_assert(!looks_like_reply<int, Echo> && !looks_like_reply<int, Labelled>);
-
 TEST_CASE("core/detail/returned_reply: the result reaches the reply_to in each kind of request") {
   test_system system;
   const auto actor = system.spawn(behaviors::receive<casty::protocol<Echo, Count, Take, Built>>(

@@ -13,14 +13,6 @@
 #include "support/cluster_world.hpp"
 #include "support/simulated_members.hpp"
 
-// tests/compile_fail checks the warning.
-template <class Protocol>
-  requires std::is_class_v<Protocol>
-struct casty::protocol_stays_local<Protocol> {
-  template <class...>
-  static constexpr void warning() {}
-};
-
 namespace reachability_test {
 
 namespace behaviors = casty::behaviors;

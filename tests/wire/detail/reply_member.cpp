@@ -14,13 +14,6 @@
 #include "support/adapted_types.hpp"
 #include "support/cluster_world.hpp"
 
-// tests/compile_fail checks the warning.
-template <>
-struct casty::inherited_reply_is_not_returned<adapted::Find> {
-  template <class...>
-  static constexpr void warning() {}
-};
-
 namespace reply_member_test {
 
 namespace behaviors = casty::behaviors;

@@ -110,46 +110,9 @@ concept is_reply_for =
                       typename expected_reply<Message>::type> &&
     !converts_within<typename final_result<Result>::type, typename expected_reply<Message>::type>;
 
-template <class Type>
-concept is_quantity = std::is_arithmetic_v<Type> && !__is_same(Type, bool);
-
-template <class Value, class Reply>
-concept resembles = converts_to_reply<Value, Reply> || (is_quantity<Value> && is_quantity<Reply>);
-
 // A `reply_to` with another name takes a structured binding. `meta::field_at` can bind more fields,
 // but its headers are too expensive for every actor.
 inline constexpr unsigned bound_fields_max = 12;
-
-template <class Field, class Value>
-inline constexpr bool asks_for = false;
-template <class Reply, class Value>
-inline constexpr bool asks_for<reply_to<Reply>, Value> = resembles<Value, Reply>;
-
-template <class Value, class Message>
-struct unrelated_value {
-  template <class Field>
-    requires(!asks_for<Field, Value> && !__is_base_of(Field, Message))
-  operator Field() const&& noexcept {
-    __builtin_unreachable();
-  }
-};
-
-// True if a few values of type `Probe` initialize all fields that have no default.
-template <class Message, class Probe, class... Probes>
-inline constexpr bool is_made_of = sizeof...(Probes) < bound_fields_max;
-template <class Message, class Probe, class... Probes>
-  requires(sizeof...(Probes) < bound_fields_max && !meta::detail::fits_into<Message, Probes...>)
-inline constexpr bool is_made_of<Message, Probe, Probes...> =
-    is_made_of<Message, Probe, Probe, Probes...>;
-
-// True if a user may mean `Value` as the reply, although it has another meaning. Every handler that
-// returns its state needs this, so `is_made_of` spares most messages the cost of `reply_of`.
-template <class Value, class Message>
-concept looks_like_reply = !__is_trivially_copyable(Message) &&
-                           (asks_for<std::remove_cv_t<decltype(Message::reply_to)>, Value> ||
-                            (!names_reply_to<Message> && __is_aggregate(Message) &&
-                             !is_made_of<Message, unrelated_value<Value, Message>> &&
-                             resembles<Value, reply_of<Message>>));
 
 // Initializes every field of `Message`, but no base class, and no union, which may be anonymous.
 template <class Message>

@@ -154,9 +154,6 @@ class entity final : public entity_shell<Commands, Events, Parts, event_state> {
     } else if constexpr (!is_result<typename form::result, Commands, command_tag>) {
       return detail::call_and_reply<form, outcome>(function, ctx, std::as_const(state_), message);
     } else {
-      if constexpr (events_look_like_reply<typename form::result, typename form::message>) {
-        detail::warn<result_is_events_not_reply<Message>>();
-      }
       return detail::call_as<form>(function, ctx, std::as_const(state_), message);
     }
   }

@@ -94,25 +94,15 @@ struct command_handler_copies_the_state {
   static constexpr void warning() {}
 };
 
-// Passing a number or an empty class by value is ordinary style, and so is giving a coroutine its
-// own copy.
+template <class Message>
+concept has_reply_value = request<Message> && !__is_same(reply_of<Message>, done);
+
+// Passing the state by value is ordinary style for a handler that reads it. A handler that can
+// neither persist nor reply with a value can only mean to change it.
 template <class Form, class State>
-concept copies_entity_state = __is_same(typename Form::state_parameter, State) &&
-                              std::is_class_v<State> && !std::is_empty_v<State> &&
-                              !is_task<typename Form::result>;
-
-template <class Request>
-struct result_is_events_not_reply {
-  template <class...>
-  [[deprecated("casty::on_command: the returned events are persisted, and are not sent as the "
-               "reply; call reply_to.tell, and return behaviors::same or a casty::effect")]]
-  static constexpr void warning() {}
-};
-
-// True if an effect is a vector of events that would also fit as the reply.
-template <class Result, class Message>
-concept events_look_like_reply = requires {
-  typename std::remove_cvref_t<typename final_result<Result>::type>::value_type;
-} && looks_like_reply<typename final_result<Result>::type, Message>;
+concept copies_entity_state =
+    __is_same(typename Form::state_parameter, State) && std::is_class_v<State> &&
+    !std::is_empty_v<State> && !Form::takes_context && __is_same(typename Form::result, void) &&
+    !has_reply_value<typename Form::message>;
 
 }  // namespace casty::detail

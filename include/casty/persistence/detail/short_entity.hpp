@@ -108,10 +108,6 @@ class short_entity final
         self.call(ctx, message);
       }
     } else if constexpr (!wire::detail::replied_by_entity<Message, result_for<Message>>) {
-      if constexpr (wire::detail::lists_reply<Message> &&
-                    !std::is_void_v<typename rules::template form<Message>::parameter>) {
-        detail::warn<inherited_reply_is_not_returned<Message>>();
-      }
       self.call(ctx, message);
     } else {
       using reply_type = reply_of<Message>;

@@ -96,16 +96,6 @@ struct entity_cannot_reach_the_reply_to_of : detail::diagnostic {
                 "the request's reply_to; list all fields in BOOST_HANA_ADAPT_STRUCT");
 };
 
-/// Warning for a handler without a result, whose adapted request inherits its `reply_to`.
-template <class Request>
-struct inherited_reply_is_not_returned {
-  template <class...>
-  [[deprecated(
-      "casty::behaviors::entity: the entity sends no reply for this handler, because the request "
-      "inherits its reply_to; return the reply, even if it is casty::done{}")]]
-  static constexpr void warning() {}
-};
-
 namespace detail {
 
 template <class Message, class Result>

@@ -6,24 +6,10 @@
 
 #include <type_traits>
 
-#include "casty/core/detail/warning.hpp"
 #include "casty/remote/detail/protocol_descriptor.hpp"
 #include "casty/remote/detail/remote_node.hpp"
 
-namespace casty {
-
-/// Warning for a service or a named actor that stays local, although its messages can be sent.
-template <class Protocol>
-struct protocol_stays_local {
-  template <class...>
-  [[deprecated(
-      "casty::protocol: release 0.5 could not send these messages, so this service or named actor "
-      "stays local; add `static constexpr bool casty_local = false;` to the protocol's struct to "
-      "share it, or `true` to keep it local")]]
-  static constexpr void warning() {}
-};
-
-namespace detail {
+namespace casty::detail {
 
 template <class Protocol>
 struct name_tag;
@@ -101,9 +87,7 @@ concept has_untried_functions =
 // Called by a `spawn` with a name. Only an explicit lookup reaches the actor.
 template <class Protocol>
 void register_protocol(name_tag<Protocol> /*protocol*/) noexcept {
-  if constexpr (has_untried_functions<Protocol>) {
-    detail::warn<protocol_stays_local<Protocol>>();
-  } else {
+  if constexpr (!has_untried_functions<Protocol>) {
     (void)&described_protocol<Protocol>::at_start;
   }
 }
@@ -112,13 +96,10 @@ void register_protocol(name_tag<Protocol> /*protocol*/) noexcept {
 template <class Protocol>
 void register_protocol(service_tag<Protocol> /*protocol*/) {
   if constexpr (was_local<Protocol>) {
-    detail::warn<protocol_stays_local<Protocol>>();
     detail::keep_services_local(detail::identity_of<Protocol>());
   } else {
     (void)&described_protocol<Protocol>::at_start;
   }
 }
 
-}  // namespace detail
-
-}  // namespace casty
+}  // namespace casty::detail
