@@ -214,6 +214,7 @@ unit_tests = {
     'remote/secret_numbers.cpp',
     'remote/storm.cpp',
     'remote/error_code.cpp',
+    'remote/failure_notice.cpp',
   ],
   'cluster': [
     'cluster/driver/seed_names.cpp',
@@ -235,6 +236,7 @@ unit_tests = {
     'cluster/admin/admin.cpp',
     'cluster/admin/copy_admin.cpp',
     'cluster/admin/link_findings.cpp',
+    'cluster/compat/forget_clause.cpp',
     'cluster/broadcast.cpp',
     'cluster/driver/attached_services.cpp',
     'cluster/driver/membership_driver.cpp',
@@ -344,7 +346,9 @@ unit_tests = {
   'messages': [
     'persistence/messages/stored_trace.cpp',
     'sharding/wake/courier.cpp',
-    'sharding/wake/task_codec.cpp',
+    'sharding/compat/older_calls.cpp',
+    'sharding/compat/task_codec.cpp',
+    'sharding/wake/sent_task.cpp',
     'sharding/wake/wake_list.cpp',
     'sharding/wake/wake_list_faults.cpp',
   ],
@@ -383,6 +387,7 @@ unit_tests = {
     'persistence/entities/call_runner_threads.cpp',
     'persistence/entity.cpp',
     'persistence/detail/entity_handlers.cpp',
+    'persistence/detail/entity_handlers_ordinary.cpp',
     'persistence/messages/entity_view.cpp',
     'persistence/messages/data_orders.cpp',
     'archive/dump.cpp',
@@ -390,6 +395,7 @@ unit_tests = {
     'runtime/scheduler/network_worker.cpp',
     'sharding/hosting.cpp',
     'sharding/detail/hosted_ask.cpp',
+    'sharding/send_order.cpp',
     'sharding/type_settings.cpp',
     'sharding/type_settings_precedence.cpp',
     'sharding/crash_suspicion.cpp',
@@ -705,6 +711,7 @@ suite_support = {
 # These tests cannot be in a namespace of tools/unity.py: they specialize templates, replace
 # functions of the C library, depend on the full names of their types, or repeat a name of support/.
 compiled_alone = [
+  'persistence/detail/entity_handlers_ordinary.cpp',
   'archive/dump_lines.cpp',
   'ddata/topic.cpp',
   'examples/on_test_system.cpp',
@@ -1437,6 +1444,9 @@ locks = {
   'wire/schema.lock': [
     'support/locked_types.hpp', 'locked::Events,locked::Others',
   ],
+  'sharding/messages.lock': [
+    'support/locked_messages.hpp', 'locked::SentMessages',
+  ],
   'ledger/journal/schema.lock': [
     '../examples/ledger/journal/events.hpp', 'ledger::AccountEvents,ledger::InputEvents',
   ],
@@ -1450,7 +1460,7 @@ foreach lock, types : locks
       '-DCASTY_LOCKED_HEADER="@0@"'.format(types[0]),
       '-DCASTY_LOCKED_PROTOCOLS=@0@'.format(types[1]),
     ],
-    include_directories: include_directories('.', '../examples'),
+    include_directories: [private, include_directories('.', '../examples')],
     dependencies: casty_core_dep,
     override_options: unoptimized,
   )

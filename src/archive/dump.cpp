@@ -227,9 +227,9 @@ pending<detail::call_result> page_dumper::ask_for_state(const std::string& id) c
   }
   detail::ask_state* const block = detail::open_ask_for<detail::call_result>(self_);
   auto asked = detail::ask_access::make<pending<detail::call_result>>(block);
-  sharding::send_task(
-      shard, id,
-      {detail::operator_task{"state"}, {}, detail::reply_access::make<detail::call_result>(block)});
+  const detail::operator_task order{detail::operator_action::state};
+  sharding::send_task(shard, id,
+                      {order, {}, detail::reply_access::make<detail::call_result>(block)});
   return std::move(asked).within(dump_timeout);
 }
 

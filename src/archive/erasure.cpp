@@ -125,10 +125,9 @@ class eraser {
     }
   }
 
-  void note_progress(const std::string& obstacle) {
-    if (order_->timeout >= renewed_timeout_min &&
-        obstacle.starts_with(detail::erasure_task::records_left) &&
-        std::exchange(progress_, obstacle) != obstacle) {
+  void note_progress(std::uint64_t records_left) {
+    if (order_->timeout >= renewed_timeout_min && records_left != 0 &&
+        std::exchange(records_left_, records_left) != records_left) {
       retries_ = detail::retry_schedule({erasure_pause}, client_.now() + order_->timeout);
     }
   }
@@ -147,7 +146,7 @@ class eraser {
         co_return reply->has_existed;
       } else if (reply->failure == errc::would_block) {
         reason = "the entity is reset, and deletes its data later, because " + reply->reason;
-        note_progress(reply->reason);
+        note_progress(reply->records_left);
       } else {
         throw error(reply->failure, reply->reason);
       }
@@ -196,7 +195,7 @@ class eraser {
   part_client client_;
   storage_layout layout_;
   detail::retry_schedule retries_;
-  std::string progress_;
+  std::uint64_t records_left_ = 0;
 };
 
 template <task<bool> (eraser::*Job)()>

@@ -9,6 +9,7 @@
 #include "cluster/services/entity_listing.hpp"
 #include "core/error_detail.hpp"
 #include "runtime/services/system_services.hpp"
+#include "sharding/compat/history_times.hpp"
 
 namespace casty {
 
@@ -25,8 +26,9 @@ std::vector<part_call> history_calls(const storage_layout& layout,
     const std::optional<std::string_view> id = layout.id_in(name);
     for (std::uint32_t part = 0; part < layout.parts && !layout.is_data; ++part) {
       if (layout.name_prefix ? id && layout.part_of(*id) == part : calls.size() < layout.parts) {
-        calls.push_back(part_ref{&layout, part}.call(part_operation::history,
-                                                     {request.previous, {name, "times"}}));
+        part_values values{.number = request.previous, .names = {name}, .with_times = true};
+        values = sharding::compat::history_for_older_host(std::move(values));
+        calls.push_back(part_ref{&layout, part}.call(part_operation::history, std::move(values)));
       }
     }
   }

@@ -15,6 +15,8 @@ struct errc_traits {
   bool may_be_applied = false;
   /// The failed ask can carry a text with the cause.
   bool has_reason = false;
+  /// It can carry `failure_facts`.
+  bool has_facts = false;
 };
 
 /// The switch has no default, so the compiler reports a new code that is missing here.
@@ -26,17 +28,20 @@ struct errc_traits {
     case errc::dead_target:
     case errc::would_block:
     case errc::system_terminated:  // another node takes over
-    case errc::conflict:
-    case errc::corrupt:  // another copy may be intact
+    case errc::corrupt:            // another copy may be intact
       return {.may_be_applied = true};
+    case errc::conflict:
+      return {.may_be_applied = true, .has_facts = true};
     case errc::persist_failed:
-    case errc::unavailable:
       return {.may_be_applied = true, .has_reason = true};
+    case errc::unavailable:
+      return {.may_be_applied = true, .has_reason = true, .has_facts = true};
     case errc::mailbox_full:
+      return {.has_reason = true, .has_facts = true};
     case errc::overloaded:
       return {.has_reason = true};
     case errc::full:
-      return {.ends_request = true, .has_reason = true};
+      return {.ends_request = true, .has_reason = true, .has_facts = true};
     case errc::already_taken:
       return {.is_lasting = true, .may_be_applied = true};
     case errc::name_taken:
@@ -44,8 +49,9 @@ struct errc_traits {
     case errc::not_copyable:
     case errc::bad_behavior:
     case errc::not_restartable:
-    case errc::bad_argument:
       return {.is_lasting = true};
+    case errc::bad_argument:
+      return {.is_lasting = true, .has_facts = true};
     case errc::schema_mismatch:
     case errc::too_large:
       return {.is_lasting = true, .ends_request = true, .may_be_applied = true, .has_reason = true};

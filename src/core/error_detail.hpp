@@ -1,5 +1,5 @@
 /// @file
-/// The text of an error without its prefix, for errors that contain other errors.
+/// The parts of an error: its text without the prefix, and its facts.
 #pragma once
 
 #include <string_view>
@@ -15,6 +15,23 @@ namespace casty::detail {
     text.remove_prefix(text.find(": ") + 2);
   }
   return text;
+}
+
+struct error_access {
+  [[nodiscard]] static failure_facts facts_of(const error& failure) noexcept {
+    return failure.facts_;
+  }
+  [[nodiscard]] static error make(errc code, failure_facts facts,
+                                  std::string_view detail = {}) noexcept {
+    error made(code, detail);
+    made.facts_ = facts;
+    return made;
+  }
+};
+
+/// Only the error of an ask has facts.
+[[nodiscard]] inline failure_facts facts_of(const error& failure) noexcept {
+  return error_access::facts_of(failure);
 }
 
 }  // namespace casty::detail

@@ -56,6 +56,12 @@ route_path split_route_path(std::string_view path) {
           path.substr(type_end + 1, id_end - type_end - 1)};
 }
 
+// A caller that joins the parts of its path with one slash too many would address another entity.
+bool has_empty_segment(std::string_view encoded_id) noexcept {
+  return encoded_id.starts_with('/') || encoded_id.ends_with('/') ||
+         encoded_id.find("//") != std::string_view::npos;
+}
+
 std::string entity_id_in(const route_path& path) {
   std::string id = observe::percent_decoded(path.encoded_id);
   try {
@@ -162,6 +168,11 @@ std::variant<admitted_request, response> admit_to_route(const request_head& head
   try {
     const route_path path = split_route_path(target.substr(0, mark));
     admitted_request request{routes.find(path.names), entity_id_in(path)};
+    request.has_empty_segment = has_empty_segment(path.encoded_id);
+    if (request.has_empty_segment && options.is_strict) {
+      throw problem{404, "no_route",
+                    "the path has an empty segment; write a slash of the id as %2F"};
+    }
     if (head.method == "POST") {
       check_post(request, head, query);
       request.key = key_in(head, request.to->options, options.structured_keys);

@@ -22,13 +22,6 @@ struct misread_fields : error {
               "the program's own serialization functions for standard types") {}
 };
 
-wire::request_bytes fields_of(const admitted_request& request, std::string_view body) {
-  const route& to = *request.to;
-  return request.is_get
-             ? wire::read_query(*to.forms->root(), request.parameters, to.omitted())
-             : wire::read_request(*to.forms->root(), body.empty() ? "{}" : body, to.omitted());
-}
-
 detail::request_route entity_route_of(const admitted_request& request) {
   const route& to = *request.to;
   detail::request_route made{request.id, to.options.deadline, {}, to.target.type};
@@ -51,6 +44,7 @@ dispatcher::dispatcher(actor_system& system, const http_options& options)
       options_(options),
       rules_(options.host, options.token_file, {"gateway", "http_options"}, options.allowed_hosts),
       routes_(*detail::services_of(system)),
+      doubts_(system.log()),
       streams_(system) {}
 
 std::string dispatcher::openapi() const {
@@ -77,6 +71,17 @@ response dispatcher::description_for(const request_head& head) const {
     return response_of(starting_problem());
   }
   return conditional_response({200, openapi()}, {head.if_match, head.if_none_match});
+}
+
+wire::request_bytes dispatcher::fields_of(const admitted_request& request, std::string_view body) {
+  const route& to = *request.to;
+  const wire::form& type = *to.forms->root();
+  wire::request_bytes fields =
+      request.is_get
+          ? wire::read_query(type, request.parameters, to.omitted(), options_.is_strict)
+          : wire::read_request(type, body.empty() ? "{}" : body, to.omitted(), options_.is_strict);
+  doubts_.note(request, fields.doubtful);
+  return fields;
 }
 
 std::optional<response> dispatcher::send(const admitted_request& request, std::string_view body,

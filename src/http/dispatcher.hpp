@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "http/admission.hpp"
+#include "http/doubt_log.hpp"
 #include "http/event_streams.hpp"
 #include "http/problems.hpp"
 #include "http/route_registry.hpp"
@@ -52,6 +53,9 @@ class dispatcher {
   [[nodiscard]] response respond(const admitted_request& request, const ask_outcome& outcome);
 
  private:
+  /// @throws  `json_error`.
+  [[nodiscard]] wire::request_bytes fields_of(const admitted_request& request,
+                                              std::string_view body);
   [[nodiscard]] response description_for(const request_head& head) const;
   [[nodiscard]] response response_to_reply(const admitted_request& request, std::string_view reply);
   /// Call it in a handler of the exception.
@@ -64,6 +68,7 @@ class dispatcher {
   observe::access_rules rules_;
   route_registry routes_;
   std::map<std::pair<const route*, errc>, detail::log_limit> failure_logs_;
+  doubt_log doubts_;
   event_streams streams_;
 };
 

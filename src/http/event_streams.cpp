@@ -11,9 +11,9 @@
 #include <utility>
 
 #include "core/assert.hpp"
+#include "core/error_detail.hpp"
 #include "http/watch_feed.hpp"
 #include "runtime/services/system_services.hpp"
-#include "sharding/crash_verdict.hpp"
 
 namespace casty::http {
 
@@ -129,7 +129,8 @@ class shared_watch : public std::enable_shared_from_this<shared_watch> {
       return;
     }
     const bool has_failed = newest->failure != nullptr;
-    if (has_failed && sharding::is_crash_verdict(*newest->failure)) {
+    if (has_failed &&
+        detail::facts_of(*newest->failure).cause == detail::failure_cause::crashes_owner) {
       retire();
     }
     failure_event_ = has_failed ? event_of(*newest) : nullptr;

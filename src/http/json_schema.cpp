@@ -102,14 +102,14 @@ std::string pattern_of_range(integer_range range) {
       choices += "|-" + amounts_in({std::max<wire::wide_integer>(-range.most, 0), -range.least});
     }
   }
-  return "^(" + choices.substr(1) + R"()(\.0+)?$)";
+  return "^(" + choices.substr(1) + R"()(\.(00?|0000+))?$)";
 }
 
 class schema_writer {
  public:
   /// For a request, which may have 64 bits as text, and may omit fields.
-  explicit schema_writer(wire::omitted_fields omitted) noexcept
-      : is_request_(true), omitted_(omitted) {}
+  schema_writer(wire::omitted_fields omitted, bool is_strict) noexcept
+      : is_request_(true), is_strict_(is_strict), omitted_(omitted) {}
   /// For a reply.
   explicit schema_writer(const json_options& options) noexcept
       : int64_as_text_(options.int64_as_text) {}
@@ -178,7 +178,8 @@ class schema_writer {
     }
     switch (type.kind) {
       case form_kind::time:
-        return wire::limits_of_time(type);
+        return is_strict_ && wire::counts_days(type) ? "a date, or a midnight in UTC"
+                                                     : wire::limits_of_time(type);
       case form_kind::c_string:
         return "at most " + std::to_string(type.node->size) + " bytes of UTF-8";
       case form_kind::pairs:
@@ -240,6 +241,10 @@ class schema_writer {
         choices.push_back(integer(type, counts) + R"(,"deprecated":true,"description":)" +
                           in_quotes(wire::unit_text_of(type) + " since 1970"));
       }
+      for (const wire::wide_integer each : wire::extreme_counts_of(type)) {
+        choices.push_back(integer(type, {each, each}) +
+                          R"(,"description":"the first or the last time")");
+      }
     } else if (const integer_range range = wire::range_of(type);
                !wire::text_of_count(type, range.least) || !wire::text_of_count(type, range.most)) {
       choices.push_back(integer(type, range) + R"(,"description":"outside the years 0 to 9999")");
@@ -266,7 +271,7 @@ class schema_writer {
     }
     std::vector<std::string> choices{R"("type":"string","enum":[)" + words + ']'};
     if (is_request_) {
-      for (const integer_range each : wire::numbers_of_enum(type)) {
+      for (const integer_range each : wire::numbers_of_enum(type, is_strict_)) {
         choices.push_back(integer(type, each));
       }
     } else if (!type.has(wire::detail::type_trait::names_only)) {
@@ -311,14 +316,15 @@ class schema_writer {
   }
 
   bool is_request_ = false;
+  bool is_strict_ = false;
   bool int64_as_text_ = false;
   wire::omitted_fields omitted_ = wire::omitted_fields::empty;
 };
 
 }  // namespace
 
-std::string request_schema_of(const form& type, wire::omitted_fields omitted) {
-  return schema_writer(omitted).of(type);
+std::string request_schema_of(const form& type, wire::omitted_fields omitted, bool is_strict) {
+  return schema_writer(omitted, is_strict).of(type);
 }
 
 std::string reply_schema_of(const form& type, const json_options& options) {

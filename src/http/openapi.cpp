@@ -107,8 +107,10 @@ class operation_writer {
     std::string members = R"("operationId":)" + in_quotes(is_get_ ? "get_" + name : name) +
                           R"(,"parameters":[)" + parameters() + ']';
     if (!is_get_) {  // generated clients send the content type only with a body
-      members += R"(,"requestBody":{"required":true,)" +
-                 content_of("json", request_schema_of(request, route_->omitted())) + '}';
+      members +=
+          R"(,"requestBody":{"required":true,)" +
+          content_of("json", request_schema_of(request, route_->omitted(), options_->is_strict)) +
+          '}';
     }
     return '{' + members + R"(,"responses":{)" + responses() + "}}";
   }
@@ -128,8 +130,9 @@ class operation_writer {
     for (std::size_t at = 0; at < request.parts.size(); ++at) {
       if (const form& field = *request.parts[at]; wire::is_scalar(field)) {
         append_item(
-            list, parameter_of(request.words[at], "query", !wire::may_be_omitted(request, at, rule),
-                               request_schema_of(wire::without_optional(field), rule)));
+            list, parameter_of(
+                      request.words[at], "query", !wire::may_be_omitted(request, at, rule),
+                      request_schema_of(wire::without_optional(field), rule, options_->is_strict)));
       }
     }
     for (const std::string_view header : {"If-Match", "If-None-Match"}) {

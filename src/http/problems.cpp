@@ -5,9 +5,7 @@
 #include "casty/sharding/detail/entity_ask.hpp"
 #include "core/check.hpp"
 #include "core/errc_traits.hpp"
-#include "core/unapplied.hpp"
-#include "persistence/detail/key_expiry.hpp"
-#include "sharding/crash_verdict.hpp"
+#include "core/error_detail.hpp"
 #include "wire/json_scalars.hpp"
 
 namespace casty::http {
@@ -23,15 +21,16 @@ constexpr const char* unknown_outcome_text =
 bool is_certain_refusal(const error& failed, ask_kind kind) {
   return failed.code() == errc::overloaded ||
          (failed.code() == errc::mailbox_full && kind == ask_kind::retried) ||
-         detail::has_unapplied_mark(failed);
+         detail::facts_of(failed).is_unapplied;
 }
 
 problem problem_of_refusal(const error& failed) {
   problem made{503, to_string(failed.code()),
                "the entity cannot take the request now; repeat it later"};
-  if (const std::optional<std::uint32_t> seconds = detail::key_expiry_in(failed)) {
+  if (const detail::failure_facts facts = detail::facts_of(failed);
+      facts.cause == detail::failure_cause::key_limit) {
     made.detail = "the entity cannot store another Idempotency-Key until an earlier one expires";
-    made.retry_after_seconds += *seconds;  // they are rounded down
+    made.retry_after_seconds += facts.retry_after_seconds;  // they are rounded down
   }
   return made;
 }
@@ -60,7 +59,7 @@ problem problem_of_ask(const error& failed, ask_kind kind) {
   const errc failure = failed.code();
   const std::string_view code = to_string(failure);
   // Callers with a key retry a 504, and each retry would crash further nodes.
-  if (sharding::is_crash_verdict(failed)) {
+  if (detail::facts_of(failed).cause == detail::failure_cause::crashes_owner) {
     return {500, code, "the request seems to crash the node of its entity; do not repeat it", true};
   }
   switch (failure) {

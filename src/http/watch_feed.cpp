@@ -6,8 +6,8 @@
 #include <span>
 #include <utility>
 
+#include "core/error_detail.hpp"
 #include "runtime/system/own_actors.hpp"
-#include "sharding/crash_verdict.hpp"
 
 namespace casty::http {
 
@@ -92,7 +92,8 @@ detail::watch_reading watch_feed::succeed(byte_view reply) {
 
 detail::watch_reading watch_feed::fail() {
   const error failure = current_read_failure();
-  has_given_up_ = sharding::is_crash_verdict(failure);  // each retry could crash further nodes
+  // Each retry could crash further nodes.
+  has_given_up_ = detail::facts_of(failure).cause == detail::failure_cause::crashes_owner;
   publish({.number = reads_begun_, .failure = std::make_unique<const error>(failure)});
   return {.failure = failure.what(), .pause = pause_after_reading(0)};
 }

@@ -7,7 +7,9 @@
 
 #include "casty/remote/events.hpp"
 #include "net/transport/host_and_port.hpp"
+#include "remote/compat/failure_text.hpp"
 #include "remote/error_code.hpp"
+#include "remote/failure_notice.hpp"
 #include "remote/node.hpp"
 #include "remote/opcodes.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
@@ -265,9 +267,13 @@ void node::on_no_reply(const net::node_identity& from, wire::byte_reader& reader
     return;
   }
   const errc error = error_from_peer(reader.read_number<std::uint8_t>());
+  const detail::failure_facts facts = compat::failure_from_older_peer({error}, {}).facts;
   while (reader.left() != 0) {
     const auto number = reader.read_number<std::uint64_t>();
-    if (const auto ask = take_pending(pending_asks_, number, from.address)) {
+    const auto ask = take_pending(pending_asks_, number, from.address);
+    if (ask && ask->asker->ask() != nullptr && facts != detail::failure_facts()) {
+      detail::fail_ask(ask->asker->ask(), error, facts, {});
+    } else if (ask) {
       ask->asker->fail(error);
     }
   }
@@ -279,10 +285,10 @@ void node::on_failed(const net::node_identity& from, wire::byte_reader& reader) 
   }
   const errc error = error_from_peer(reader.read_number<std::uint8_t>());
   const auto number = reader.read_number<std::uint64_t>();
-  const std::string reason = read_text(reader);
   if (const auto ask = take_pending(pending_asks_, number, from.address);
       ask && ask->asker->ask() != nullptr) {
-    detail::fail_with_reason(ask->asker->ask(), error, reason);
+    const sent_failure failure = read_failure(reader, error, *ask->asker->ask());
+    detail::fail_ask(ask->asker->ask(), error, failure.facts, failure.reason);
     note_slow_refusal(*ask, error);
   }
 }

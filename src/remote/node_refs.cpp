@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/block_allocator.hpp"
+#include "remote/failure_notice.hpp"
 #include "remote/node.hpp"
 #include "remote/opcodes.hpp"
 #include "runtime/messaging/ask.hpp"
@@ -116,9 +117,9 @@ class node::remote_reply_route final : public wire::reply_route {
       throw;
     }
   }
-  void fail(errc error) override {
-    const wire::byte_buffer bytes = failure_notice(queue_->version(), incarnation_, number_, error,
-                                                   detail::reason_scope::current());
+  void fail(errc error, detail::failure_facts facts) override {
+    const wire::byte_buffer bytes = failure_notice(queue_->version(), incarnation_, number_,
+                                                   {error, detail::reason_scope::current(), facts});
     queue_->enqueue_unbounded(bytes.view());
   }
 

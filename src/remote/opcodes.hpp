@@ -37,7 +37,8 @@ enum class opcode : std::uint8_t {
                         ///< the sender, fingerprint
   trace = 14,           ///< id of a trace, 16 bytes, and of a span: the context of the next `tell`.
                         ///< Flags other than 1 follow. Ids of zeros precede an unsampled context.
-  failed = 15,          ///< run, errc, number of the failed ask, 8 bytes, the reason
+  failed = 15,          ///< run, errc, number of the failed ask, 8 bytes, the reason.
+                        ///< From version 8 on, the facts follow: see failure_notice.hpp.
   late = 16             ///< run, then for each late ask of the sender: its number, 8 bytes, its
                         ///< packed timeout, 2 bytes, and the microseconds that are left
 };
@@ -48,6 +49,8 @@ inline constexpr std::uint16_t trace_version = 5;
 inline constexpr std::uint16_t failed_version = 6;
 /// The same for `opcode::late`, and for the codes from `errc::overloaded` on.
 inline constexpr std::uint16_t late_version = 7;
+/// The same for the facts in `opcode::failed`.
+inline constexpr std::uint16_t facts_version = 8;
 
 [[nodiscard]] inline opcode kind_of(byte_view message) noexcept {
   return message.empty() ? opcode{}
@@ -91,27 +94,6 @@ inline void write_text(wire::byte_buffer& to, std::string_view text) {
   std::string text(from.read_count(), '\0');
   from.read(text.data(), text.size());
   return text;
-}
-
-/// The message that fails an ask of a peer with this version of the protocol.
-[[nodiscard]] inline wire::byte_buffer failure_notice(std::uint16_t version,
-                                                      std::uint64_t incarnation, std::uint64_t ask,
-                                                      errc failure, std::string_view reason) {
-  if (failure == errc::overloaded && version < late_version) {
-    failure = errc::mailbox_full;
-  } else if (failure > errc::overloaded && version < late_version) {
-    failure = errc::no_reply;
-  }
-  const bool has_reason = !reason.empty() && version >= failed_version;
-  wire::byte_buffer bytes;
-  write_opcode(bytes, has_reason ? opcode::failed : opcode::no_reply);
-  bytes.append_number(incarnation);
-  bytes.append_number(static_cast<std::uint8_t>(failure));
-  bytes.append_number(ask);
-  if (has_reason) {
-    write_text(bytes, reason);
-  }
-  return bytes;
 }
 
 }  // namespace casty::remote

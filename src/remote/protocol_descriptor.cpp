@@ -87,7 +87,7 @@ void refuse_reply(ref_resolver& refs, reply_route& route, std::string_view type)
   } catch (...) {
     log("unknown exception");
   }
-  route.fail(code_of_caught());
+  route.fail(code_of_caught(), {});
 }
 
 directive always_resume(const std::exception_ptr& /*failure*/) { return directive::resume; }

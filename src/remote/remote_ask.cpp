@@ -42,7 +42,7 @@ void end_ask(ask_state* ended, errc failure) noexcept {
       send_reply(*asker, ended);
     } else {
       const casty::detail::reason_scope explained(casty::detail::reason_of_ask(ended, failure));
-      asker->route->fail(failure);
+      asker->route->fail(failure, casty::detail::facts_of_ask(ended, failure));
     }
   } catch (...) {
     casty::detail::report_callback(ended);

@@ -235,9 +235,9 @@ bool may_enter_set(const host_list& list, const std::string& address) noexcept {
          std::ranges::count_if(list.hosts, is_established) < hosts_of_a_floor;
 }
 
-std::string absent_hosts_text(const host_list& list, const copy_view& view) {
+std::string absent_hosts_text(const host_list& list, const copy_view& view,
+                              cluster::forget_advice& advice) {
   std::string addresses;
-  std::string last;
   std::string running;  // a member without an open store must be neither started nor forgotten
   for (const listed_host& each : list.hosts) {
     if (!is_established(each) || present_at(view, each.address) != nullptr) {
@@ -247,13 +247,11 @@ std::string absent_hosts_text(const host_list& list, const copy_view& view) {
       running = "let " + each.address + " open its store";
     } else {
       addresses += (addresses.empty() ? "" : " or ") + each.address;
-      last = each.address;
+      advice = {each.address, "for a host that is gone for good"};
     }
   }
-  return last.empty()
-             ? running
-             : running + (running.empty() ? "start " : ", or start ") + addresses +
-                   ", or, for a host that is gone for good, run: casty cluster forget " + last;
+  return addresses.empty() ? running
+                           : running + (running.empty() ? "start " : ", or start ") + addresses;
 }
 
 const listed_host* find_host(const host_list& list, const std::string& address) noexcept {

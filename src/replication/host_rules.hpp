@@ -31,7 +31,10 @@ struct host_settings {
 /// Whether the store at this address may enter an in-sync set at floor 2.
 [[nodiscard]] bool may_enter_set(const host_list& list, const std::string& address) noexcept;
 /// The established hosts without a present store, as a text for operators.
-[[nodiscard]] std::string absent_hosts_text(const host_list& list, const copy_view& view);
+///
+/// @param advice  Gets the last of them that is not a member.
+[[nodiscard]] std::string absent_hosts_text(const host_list& list, const copy_view& view,
+                                            cluster::forget_advice& advice);
 
 /// Null if there is none. Also applies to the next function.
 [[nodiscard]] const listed_host* find_host(const host_list& list,

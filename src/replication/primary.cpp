@@ -345,8 +345,9 @@ void primary::tick() {
     copy.tick(durable_);
   }
   writes_.tick([this] {
-    const std::string known = obstacle();
-    return known.empty() ? "a store is slow" : known;
+    cluster::forget_advice advice;
+    const std::string known = obstacle(advice);
+    return known.empty() ? "a store is slow" : known + advice.text();
   });
   // A copy that has recovered between two ticks changes the plan, too.
   if (!std::exchange(was_steady_, is_steady()) || !was_steady_) {
@@ -357,7 +358,7 @@ void primary::tick() {
   context_->host->schedule(stream_.shard);
 }
 
-std::string primary::obstacle() const {
+std::string primary::obstacle(cluster::forget_advice& advice) const {
   const std::vector<store_id>& in_sync = context_->in_sync(stream_.shard);
   std::vector<store_id> late;
   for (const store_id each : in_sync) {
@@ -378,14 +379,14 @@ std::string primary::obstacle() const {
     if (const auto next = std::ranges::find_if(followers_, catches_up); next != followers_.end()) {
       return reason + context_->names_of({next->first}) + " catches up";
     }
-    const std::string remedy = absent_hosts_text(context_->hosts, *context_->view);
+    const std::string remedy = absent_hosts_text(context_->hosts, *context_->view, advice);
     return reason + (late.empty() ? "" : "it lacks " + context_->names_of(late) + "; ") +
            (remedy.empty() ? "check the links and disks of the other hosts" : remedy);
   }
   const auto is_unlisted = [this](const auto& each) { return !may_add(each.first); };
   if (std::ranges::any_of(followers_, is_unlisted)) {
     return "a new host gets copies only when two earlier ones know it; " +
-           absent_hosts_text(context_->hosts, *context_->view);
+           absent_hosts_text(context_->hosts, *context_->view, advice);
   }
   return "min_acks is " + std::to_string(context_->copies_min() - 1) + ", but the shard has " +
          std::to_string(serving - 1) + " replicas in sync; " +
@@ -394,7 +395,8 @@ std::string primary::obstacle() const {
 }
 
 cluster::shard_report primary::report() const {
-  cluster::shard_report current{.shard = stream_.shard, .waits_for = obstacle()};
+  cluster::shard_report current{.shard = stream_.shard};
+  current.waits_for = obstacle(current.advice);
   if (current.waits_for.empty() && !is_ready_) {
     current.waits_for = "the primary begins its epoch";
   }

@@ -73,7 +73,7 @@ class primary {
   void update_readiness();
   void reply_to_offer(store_id from);
   /// Empty if nothing is known to delay writes.
-  [[nodiscard]] std::string obstacle() const;
+  [[nodiscard]] std::string obstacle(cluster::forget_advice& advice) const;
 
   stream_context* context_;
   local_copy* own_;

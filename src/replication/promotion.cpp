@@ -279,10 +279,9 @@ std::optional<promotion_step> promotion::wait_for_answers(bool has_list) const {
       return promotion_step{.reason = each.address + ' ' + each.reason};
     }
     if (!has_list && !each.counts_as_empty) {
-      return promotion_step{
-          .reason = "no present store has data, but " + each.address + ' ' + each.reason +
-                    "; let it spawn the type, or, if it has no data, run: casty cluster forget " +
-                    each.address};
+      return promotion_step{.reason = "no present store has data, but " + each.address + ' ' +
+                                      each.reason + "; let it spawn the type",
+                            .advice = {each.address, "if it has no data"}};
     }
   }
   if (!has_list && !view.awaited.empty() && !std::exchange(context_->has_logged_silence, true)) {
@@ -332,7 +331,7 @@ std::optional<promotion_step> promotion::wait_for_stores(const shown_list& list)
     if (!has_answered(host) && (had_store || list.is_doubled) && (!step || step->needs_recover)) {
       step = wait_for_host(host.address, reason);
       if (step->needs_recover && list.is_doubled && had_store && absent == 1) {
-        step->reason += ", or, if it is gone for good, run: casty cluster forget " + host.address;
+        step->advice = {host.address, "if it is gone for good"};
       }
     }
   }

@@ -25,6 +25,7 @@ struct promotion_step {
   std::uint64_t value = 0;  // the member with the better copy, or the floor of the epochs
   std::string reason = {};  // of the wait
   bool needs_recover = false;
+  cluster::forget_advice advice = {};
 };
 
 /// Belongs to one epoch.

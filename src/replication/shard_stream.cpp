@@ -245,7 +245,8 @@ std::optional<cluster::shard_report> shard_stream::report() const {
     return std::nullopt;
   }
   if (primary_ == nullptr) {
-    return cluster::shard_report{shard_, last_step_.reason, last_step_.needs_recover};
+    return cluster::shard_report{
+        shard_, last_step_.reason, last_step_.needs_recover, {}, last_step_.advice};
   }
   if (rival_ != 0) {
     return cluster::shard_report{

@@ -42,7 +42,8 @@ void wait_reporter::log_waits(const cluster::copy_report& current) {
                           {{"type", context_->type},
                            {"shards", waiting_since_.size()},
                            {"shard", first->shard},
-                           {"reason", first->waits_for + (first->needs_recover ? remedy : "")}});
+                           {"reason", first->waits_for + first->advice.text() +
+                                          (first->needs_recover ? remedy : "")}});
   } else if (waiting_since_.empty() && std::exchange(logged_at_, 0) != 0) {
     context_->log.info("no replicated shard of this node waits", {{"type", context_->type}});
   }

@@ -11,7 +11,6 @@
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
-#include "sharding/crash_verdict.hpp"
 
 namespace casty::sharding {
 
@@ -100,8 +99,10 @@ void crash_suspicion::give_up(detail::repeated_request& request, std::string_vie
               {"id", request.entity()},
               {"message", message_name_of(request)},
               {"crashes", crashes_}});
-  const detail::reason_scope explained(std::to_string(crashes_).append(crash_verdict));
-  request.fail(errc::unavailable);
+  const detail::reason_scope explained(
+      std::to_string(crashes_) +
+      " owners have crashed during this request, so it is not retried; it may have been applied");
+  request.fail(errc::unavailable, {detail::failure_cause::crashes_owner});
 }
 
 // A retry waits for the removal of the crashed owner. Otherwise a restarted process would forward

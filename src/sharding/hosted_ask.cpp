@@ -7,6 +7,8 @@
 #include "cluster/services/node_services.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
+#include "runtime/messaging/inflight_sends.hpp"
+#include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
 
@@ -31,9 +33,23 @@ void start_hosted_ask(ask_state* ask, const actor_handle& shard,
   start_request(shard, std::move(request));
 }
 
-void repeated_request::fail(errc failure) const noexcept {
+void log_single_attempt(const actor_handle& shard, std::string_view request,
+                        std::atomic<bool>& is_logged) noexcept {
+  if (is_logged.exchange(true)) {
+    return;
+  }
+  use_system_of(*home_of(shard.actor), [request](system_services& system) {
+    system.log.write(log_level::warning,
+                     "a request is not retried, because casty cannot copy it, or is not sure of "
+                     "that; make it copyable and ask through exactly_once() of the ref, or ask "
+                     "through at_most_once() if one attempt is enough",
+                     {{"request", request}});
+  });
+}
+
+void repeated_request::fail(errc failure, failure_facts facts) const noexcept {
   if (const ask_state* const caller = ask()) {
-    fail_with_reason(caller, failure, reason_scope::current());
+    fail_ask(caller, failure, facts, reason_scope::current());
   }
 }
 

@@ -10,7 +10,6 @@
 #include "sharding/request_identity.hpp"
 #include "sharding/shard_runner.hpp"
 #include "sharding/traced_parcel.hpp"
-#include "sharding/watcher_asks.hpp"
 
 namespace casty::sharding {
 
@@ -48,7 +47,7 @@ class late_messages {
   if ((late->flags & envelope::of_ask) == 0) {
     return sender_kind::unknown;
   }
-  return is_from_watcher(request) ? detail::watcher_sender : sender_kind::entity;
+  return request.is_from_watcher ? sender_kind::watcher : sender_kind::entity;
 }
 
 // The reverse of `message_parcel::deliver` and `deliver_ask`. Consumes the envelope.

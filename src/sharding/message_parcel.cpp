@@ -12,7 +12,6 @@
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
 #include "sharding/request_identity.hpp"
-#include "sharding/watcher_asks.hpp"
 
 namespace casty::detail {
 
@@ -98,8 +97,10 @@ void message_parcel::drop(const actor_handle& shard, dead_letter_reason reason) 
 identified_request message_parcel::identity() const noexcept {
   const request_identity found = type_.request == nullptr ? request_identity() : identity_of(*this);
   if (const auto* const id = std::get_if<request_id>(&found)) {
-    const request_key mark = header.sender == watcher_sender ? watcher_mark : request_key();
-    return {.id = *id, .operations = type_.request, .ask = ask(), .key = mark};
+    return {.id = *id,
+            .operations = type_.request,
+            .ask = ask(),
+            .is_from_watcher = header.sender == sender_kind::watcher};
   }
   if (const auto* const keyed = std::get_if<request_key>(&found)) {
     return {.id = {header.origin}, .operations = type_.request, .ask = ask(), .key = *keyed};

@@ -11,7 +11,6 @@
 #include "cluster/services/entity_erasure.hpp"
 #include "cluster/services/node_services.hpp"
 #include "core/error_detail.hpp"
-#include "core/unapplied.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/client_shards.hpp"
@@ -93,8 +92,8 @@ void start_named_request(system_services* system, const named_type& type,
   const auto held = std::make_shared<std::unique_ptr<repeated_request>>(std::move(request));
   when_open(system, type, [system, name = std::string(type.name), held](const error* failure) {
     if (failure != nullptr) {
-      const reason_scope explained(with_unapplied_mark(failure->code(), detail_of(*failure)));
-      (*held)->fail(failure->code());
+      const reason_scope explained(detail_of(*failure));
+      (*held)->fail(failure->code(), {.is_unapplied = true});
       return;
     }
     const actor_handle shard =

@@ -23,7 +23,7 @@ sender_kind kind_of_asker(const cell* asker) noexcept {
   if (token != nullptr) {
     return token->kind_of_entities();
   }
-  return asking_watcher::is(asker) ? watcher_sender : sender_kind::not_an_entity;
+  return asking_watcher::is(asker) ? sender_kind::watcher : sender_kind::not_an_entity;
 }
 
 }  // namespace casty::detail
@@ -187,7 +187,7 @@ void shard::deliver_blocking_asks() {
       chosen.insert(&parcel);
     } else if (const auto found = paths.find(path); found != paths.end()) {
       found->second = found->second || (parcel.header.sender != sender_kind::not_an_entity &&
-                                        parcel.header.sender != detail::watcher_sender);
+                                        parcel.header.sender != sender_kind::watcher);
       if (found->second) {
         chosen.insert(&parcel);
       }

@@ -87,9 +87,11 @@ class shard_region final : public shard_observer {
     sharding::tell(shards_->at(number), event_for(&shard::release_refused, epoch));
   }
   void obstacle_changed(const std::string& obstacle) override { places_.set_obstacle(obstacle); }
+  void node_terminates() override {
+    tell_all(sharding::runner_event([](auto& runner) { runner.order().stop_waiting(); }));
+  }
   // `client_host::leave` makes the hold.
   void flush(const std::shared_ptr<void>& hold) override {
-    tell_all(sharding::runner_event([](auto& runner) { runner.order().release_all(); }));
     tell_all(event_for(&shard::flush, std::static_pointer_cast<std::atomic<bool>>(hold)));
   }
 

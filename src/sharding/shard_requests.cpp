@@ -8,7 +8,6 @@
 #include "casty/core/detail/identified_request.hpp"
 #include "core/check.hpp"
 #include "core/errc_traits.hpp"
-#include "core/unapplied.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "sharding/request_identity.hpp"
@@ -58,14 +57,12 @@ shard_requests::~shard_requests() {
 }
 
 void shard_requests::start(std::unique_ptr<repeated_request> request, std::uint64_t epoch) {
-  const std::uint32_t ticks = ticks_until(request->deadline);
-  const bool is_full = waiting_.size() >= limit_for(*request, waiting_max);
-  if (is_full || (request->avoids_backlog && has_stood_for(ticks / 5))) {
-    request->fail(is_full ? errc::mailbox_full : errc::overloaded);
-    return;
-  }
+  const std::uint32_t ticks = ticks_until(request->deadline - request->waited);
   if (waiting_.empty() && refused_.empty() && may_begin(*request, epoch) && !has_key(*request)) {
     begin({.request = std::move(request), .ticks_left = ticks}, epoch);
+  } else if (const errc refusal = refusal_of_wait(*request); refusal != errc{}) {
+    request->fail(refusal);
+    return;
   } else if (request->is_urgent) [[unlikely]] {
     waiting_.insert(std::ranges::partition_point(waiting_, is_urgent_request),
                     {.request = std::move(request), .ticks_left = ticks});
@@ -78,6 +75,18 @@ void shard_requests::start(std::unique_ptr<repeated_request> request, std::uint6
   if (!std::exchange(is_ticking_, true)) {
     host_.wake_after(shard_timer::requests, tick_time);
   }
+}
+
+// A plain ask would have waited in the mailbox of its entity, so only its memory limits a burst.
+errc shard_requests::refusal_of_wait(repeated_request& request) {
+  if (!request.replaces_plain_ask && waiting_.size() >= limit_for(request, waiting_max)) {
+    return errc::mailbox_full;
+  }
+  if (request.avoids_backlog && has_stood_for(ticks_until(request.deadline) / 5)) {
+    return errc::overloaded;
+  }
+  return !request.replaces_plain_ask || host_.limits().may_wait(request) ? errc{}
+                                                                         : errc::mailbox_full;
 }
 
 bool shard_requests::may_begin(const repeated_request& request,
@@ -120,8 +129,9 @@ void shard_requests::begin_waiting(std::uint64_t epoch) {
     is_new_session_ = true;
   }
   while (!waiting_.empty() && may_begin(*waiting_.front().request, epoch)) {
-    if (is_skipped(waiting_.front())) {
-      waiting_.front().request->fail(errc::timeout);
+    if (waiting_.front().request->is_overtaken || is_skipped(waiting_.front())) {
+      const repeated_request& skipped = *waiting_.front().request;
+      skipped.fail(skipped.is_overtaken ? errc::unavailable : errc::timeout);
       waiting_.pop_front();
       continue;
     }
@@ -131,9 +141,8 @@ void shard_requests::begin_waiting(std::uint64_t epoch) {
         break;  // until the next tick
       }
       if (permission.is == cluster::feature_permission::state::refused) {
-        const detail::reason_scope explained(detail::with_unapplied_mark(
-            errc::unavailable, "once_for needs " + permission.obstacle));
-        waiting_.front().request->fail(errc::unavailable);
+        const detail::reason_scope explained("once_for needs " + permission.obstacle);
+        waiting_.front().request->fail(errc::unavailable, {.is_unapplied = true});
         waiting_.pop_front();
         continue;
       }
@@ -142,6 +151,16 @@ void shard_requests::begin_waiting(std::uint64_t epoch) {
     waiting_.pop_front();
     begin(std::move(next), epoch);
   }
+}
+
+void shard_requests::send_overtaken() {
+  const auto is_overtaken = [](const open_request& each) { return each.request->is_overtaken; };
+  for (const open_request& each : waiting_) {
+    if (is_overtaken(each)) {
+      route_(each.request->take_plain_ask({.sender = each.request->sender}));
+    }
+  }
+  std::erase_if(waiting_, is_overtaken);
 }
 
 // `wait_max` cannot see this queue. In a failover, it also stands, but no reply arrives.
@@ -202,7 +221,8 @@ bool shard_requests::end_attempt(open_request& open, errc failure) {
 // Without this, only one suspect would be sent in each tick.
 void shard_requests::send_next_suspect(std::uint64_t epoch) {
   for (auto& [number, each] : open_) {
-    if (each.suspicion.is_suspect() && each.is_due() && !each.suspicion.is_culprit()) {
+    if (each.suspicion.is_suspect() && each.is_due() && !each.suspicion.is_culprit() &&
+        !each.request->is_overtaken) {
       if (each.suspicion.take_turn(owners_)) {
         send(number, each, epoch);
       }
@@ -212,11 +232,11 @@ void shard_requests::send_next_suspect(std::uint64_t epoch) {
 }
 
 // If the shard table of this node lacks the raised epoch, the next tick tries again.
-void shard_requests::refused(std::uint64_t number, detail::number_refusal refusal,
+void shard_requests::refused(std::uint64_t number, detail::failure_cause cause,
                              std::uint64_t epoch) {
   auto ended = open_.extract(number);
   by_entity_.erase({ended.mapped().request->entity(), number});
-  if (ended.mapped().failures != 0 && refusal == detail::number_refusal::this_attempt) {
+  if (ended.mapped().failures != 0 && cause == detail::failure_cause::stale_attempt) {
     ended.mapped().request->fail(errc::unavailable);
     return;
   }
@@ -238,9 +258,14 @@ void shard_requests::ended(std::uint64_t number, errc failure, const detail::ask
     }
     return;
   }
-  if (const auto refusal = detail::decode_refusal(failure)) {
-    refused(number, *refusal, epoch);
-    return;
+  detail::failure_facts facts;
+  if (failure != errc{}) [[unlikely]] {
+    facts = detail::facts_of_ask(attempt, failure);
+    if (facts.cause == detail::failure_cause::stale_attempt ||
+        facts.cause == detail::failure_cause::stale_request) {
+      refused(number, facts.cause, epoch);
+      return;
+    }
   }
   open_request& open = found->second;
   const bool has_failed = failure == errc::no_reply || failure == errc::start_failed;
@@ -251,13 +276,10 @@ void shard_requests::ended(std::uint64_t number, errc failure, const detail::ask
   if (is_final) {
     ticks_without_end_ = 0;
     by_entity_.erase({open.request->entity(), number});
-    if (failure == errc::full && open.failures != 0) {
-      // The entity has refused this attempt, but the write of an earlier one may still arrive.
-      const detail::reason_scope explained(
-          detail::without_unapplied_mark(failure, detail::reason_scope::current()));
-      open.request->fail(failure);
-    } else if (failure != errc{}) {
-      open.request->fail(failure);
+    if (failure != errc{}) {
+      // If the entity has refused a retry, the write of an earlier attempt may still arrive.
+      facts.is_unapplied = facts.is_unapplied && open.failures == 0;
+      open.request->fail(failure, facts);
     } else {
       open.request->pass_reply_on(const_cast<detail::ask_state*>(attempt));
     }
@@ -275,23 +297,31 @@ void shard_requests::ended(std::uint64_t number, errc failure, const detail::ask
   (void)end_attempt(open, failure);
 }
 
+// A request that ends here is left with no ticks.
+void shard_requests::count_tick(open_request& each) {
+  each.attempt.follow(each.request->ask());
+  if (each.is_due() && each.suspicion.is_culprit()) {
+    each.suspicion.give_up(*each.request, host_.limits().meter().type);
+    each.ticks_left = 0;
+    return;
+  }
+  if (each.request->is_overtaken && (each.attempt.is(nullptr) || each.ticks_to_wait == 1)) {
+    each.request->fail(errc::unavailable);
+    each.ticks_left = 0;
+    return;
+  }
+  if (each.ticks_left == 1) {
+    each.ticks_left = ticks_until(each.request->extend_deadline());
+  }
+  if (--each.ticks_left == 0) {
+    each.request->fail(errc::timeout);
+  }
+}
+
 void shard_requests::tick(std::uint64_t epoch) {
   const bool is_served = ++ticks_without_end_ <= ticks_to_wait_max;
   ticks_of_backlog_ = is_served && !waiting_.empty() ? ticks_of_backlog_ + 1 : 0;
-  const auto count_down = [this](open_request& each) {
-    each.attempt.follow(each.request->ask());
-    if (each.is_due() && each.suspicion.is_culprit()) {
-      each.suspicion.give_up(*each.request, host_.limits().meter().type);
-      each.ticks_left = 0;
-      return;
-    }
-    if (each.ticks_left == 1) {
-      each.ticks_left = ticks_until(each.request->extend_deadline());
-    }
-    if (--each.ticks_left == 0) {
-      each.request->fail(errc::timeout);
-    }
-  };
+  const auto count_down = [this](open_request& each) { count_tick(each); };
   std::ranges::for_each(open_, count_down, &decltype(open_)::value_type::second);
   std::ranges::for_each(refused_, count_down, &decltype(refused_)::value_type::second);
   std::ranges::for_each(waiting_, count_down);

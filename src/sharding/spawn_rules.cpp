@@ -47,6 +47,15 @@ detail::own_options spawn_rules::of_entity(const std::string& id, bool needs_lea
   return options;
 }
 
+bool spawn_rules::may_bound_mailboxes() const noexcept {
+  const auto sets_capacity = [](const named_actor_settings& entry) {
+    return entry.settings.mailbox.capacity.value_or(0) != 0;
+  };
+  return settings_.mailbox.capacity != 0 ||
+         (settings_.id_may_set_capacity && config_.get() != nullptr &&
+          std::ranges::any_of(config_.get()->actors, sets_capacity));
+}
+
 detail::own_options spawn_rules::of_shard_actor() const {
   mailbox bound = mailbox_with({});
   if (bound.capacity != 0) {

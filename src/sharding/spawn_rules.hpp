@@ -35,6 +35,8 @@ class spawn_rules {
   [[nodiscard]] detail::own_options of_entity(const std::string& id, bool needs_lease) const;
   /// A shard actor passes on the messages of many entities, and never drops its own ones.
   [[nodiscard]] detail::own_options of_shard_actor() const;
+  /// Whether the mailbox of an entity can have a capacity, and so may drop an ask.
+  [[nodiscard]] bool may_bound_mailboxes() const noexcept;
   /// Without a strategy of its type, an entity restarts without a limit.
   [[nodiscard]] const std::optional<one_for_one_strategy>& supervision() const noexcept {
     return settings_.supervision;

@@ -133,28 +133,37 @@ void type_limits::note_slow_starts(const shard_parcel& parcel) {
   note_overload(text_of_refusal(overload_cause::start).effect, [&] { return parcel.entity(); });
 }
 
+template <class Message>
+bool type_limits::charge(Message& message, std::size_t limit) {
+  if (message.counted_in != nullptr) {
+    return true;
+  }
+  const std::size_t bytes = std::max(message.bytes(), parcel_bytes_min);
+  if (queued_bytes_ + bytes > limit) {
+    if (system_ != nullptr) {
+      log_limited(*system_, meter_->overflow_log, log_level::warning,
+                  "256 MiB of messages wait for their shards, so another one is dropped",
+                  {{"type", meter_->type}, {"id", message.entity()}});
+    }
+    return false;
+  }
+  queued_bytes_ += bytes;
+  message.counted_in = &queued_bytes_;
+  message.counted_bytes = bytes;
+  return true;
+}
+
 // Repeated calls must not keep out the messages that have only one attempt. A load that fills the
 // queues must not keep out the asks that a hand-off waits for.
 bool type_limits::may_wait(shard_parcel& parcel, std::size_t queued) {
   if (parcel.is_repeated && queued >= waiting_max / 4) {
     return false;
   }
-  if (parcel.flush != 0 || parcel.counted_in != nullptr) {
-    return true;
-  }
-  const std::size_t bytes = std::max(parcel.bytes(), parcel_bytes_min);
-  if (queued_bytes_ + bytes > (is_blocking(parcel) ? 2 : 1) * queued_bytes_max) {
-    if (system_ != nullptr) {
-      log_limited(*system_, meter_->overflow_log, log_level::warning,
-                  "256 MiB of messages wait for their shards, so another one is dropped",
-                  {{"type", meter_->type}, {"id", parcel.entity()}});
-    }
-    return false;
-  }
-  queued_bytes_ += bytes;
-  parcel.counted_in = &queued_bytes_;
-  parcel.counted_bytes = bytes;
-  return true;
+  return parcel.flush != 0 || charge(parcel, (is_blocking(parcel) ? 2 : 1) * queued_bytes_max);
+}
+
+bool type_limits::may_wait(detail::repeated_request& request) {
+  return charge(request, (request.is_urgent ? 2 : 1) * queued_bytes_max);
 }
 
 }  // namespace casty::sharding

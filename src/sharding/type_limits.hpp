@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "casty/sharding/detail/repeated_request.hpp"
 #include "persistence/messages/wake_host.hpp"
 #include "runtime/messaging/worker_backlog.hpp"
 #include "runtime/services/measures.hpp"
@@ -33,7 +34,8 @@ struct chosen_limits {
 /// @thread  Any.
 class type_limits {
  public:
-  /// For all messages that wait for a move of their shard, or for an entity that stops.
+  /// For all messages that wait in the shard actors: for a move of their shard, for an entity that
+  /// stops, or behind earlier asks.
   static constexpr std::size_t queued_bytes_max = std::size_t{256} << 20U;
   /// The most entities that run only because of their reminders.
   static constexpr std::int64_t woken_max = 10'000;
@@ -72,6 +74,8 @@ class type_limits {
   ///
   /// @param queued  The messages before it. Repeated calls have a limit for that number, too.
   [[nodiscard]] bool may_wait(shard_parcel& parcel, std::size_t queued);
+  /// The same for a request that has not been sent.
+  [[nodiscard]] bool may_wait(detail::repeated_request& request);
 
   detail::place_pool replays;
   detail::place_pool long_replays;
@@ -82,6 +86,9 @@ class type_limits {
   std::atomic<std::int64_t> woken = 0;
 
  private:
+  /// Adds the bytes of a message, unless the sum would exceed the limit.
+  template <class Message>
+  [[nodiscard]] bool charge(Message& message, std::size_t limit);
   template <class Name>
   [[nodiscard]] bool check(const detail::ask_state* ask, const Name& name) noexcept;
   template <class Name>

@@ -204,7 +204,9 @@ std::vector<casty::detail::stored_message> entity_kit::stored_values(std::string
     status.failed() ? reply.fail(error(status.failure, status.detail))
                     : reply.tell(std::move(listing));
   };
-  cluster::start_work_order(system(), {std::string(type), id, "show", "all", done});
+  const casty::detail::operator_task show{.action = casty::detail::operator_action::show,
+                                          .shows_all = true};
+  cluster::start_work_order(system(), {std::string(type), id, show, done});
   const casty::detail::work_listing listing = std::move(shown).get();
   std::vector values{listing.state.value};
   for (const casty::detail::shown_value& each : listing.events) {

@@ -30,6 +30,11 @@ struct integer_range {
 [[nodiscard]] std::optional<wide_integer> integer_in_number(std::string_view number);
 /// The same for the content of a string, which may have leading zeros, but no exponent.
 [[nodiscard]] std::optional<wide_integer> integer_in_string(std::string_view text);
+/// True for a JSON number with a point or an exponent, whose value is so large that a double has
+/// probably rounded it.
+[[nodiscard]] bool looks_rounded(std::string_view number, wide_integer value) noexcept;
+/// True for a string such as "1.000", whose point may separate thousands.
+[[nodiscard]] bool looks_grouped(std::string_view text) noexcept;
 
 /// The numbers that an integer, an enum or a time can hold.
 [[nodiscard]] integer_range range_of(const form& type) noexcept;
@@ -39,17 +44,27 @@ struct integer_range {
 /// Empty if the value has no known name.
 [[nodiscard]] std::string_view enumerator_of(const form& type, wide_integer number) noexcept;
 /// The numbers that a request may have in place of an enumerator's name, in ascending order.
-[[nodiscard]] std::vector<integer_range> numbers_of_enum(const form& type);
+///
+/// @param is_strict  Leaves out the numbers without a name, unless the enum asks for them.
+[[nodiscard]] std::vector<integer_range> numbers_of_enum(const form& type, bool is_strict = false);
 
 /// True if a time counts whole days, so that a date can stand for it.
 [[nodiscard]] bool counts_days(const form& time) noexcept;
+struct rounded_count {
+  wide_integer count;
+  bool is_exact;
+};
 /// The count for a time of RFC 3339 or a date, rounded down.
 ///
 /// @throws  `json_mistake`, also if the type cannot hold the time.
-[[nodiscard]] wide_integer count_of_time(const form& time, std::string_view text);
+[[nodiscard]] rounded_count count_of_time(const form& time, std::string_view text);
 /// The counts that a request may have in place of a time: those in the years 2000 to 2200. A count
 /// in a wrong unit is far outside of them. The range may be empty.
 [[nodiscard]] integer_range plausible_counts_of(const form& time) noexcept;
+/// The further counts that a request may have, in ascending order: the ends of the type's range and
+/// of the calendar, if RFC 3339 cannot express them. Programs use these for "never" and "always".
+/// Any other distant count may be an ordinary time in a finer unit.
+[[nodiscard]] std::vector<wide_integer> extreme_counts_of(const form& time);
 /// RFC 3339. Nothing outside the years 0 to 9999.
 [[nodiscard]] std::optional<std::string> text_of_count(const form& time, wide_integer count);
 /// "from FIRST to LAST". Empty if the type can hold each time of RFC 3339.

@@ -6,6 +6,7 @@
 
 #include "core/utf8.hpp"
 #include "wire/json_lexer.hpp"
+#include "wire/json_numbers.hpp"
 #include "wire/json_scalars.hpp"
 
 namespace casty::wire {
@@ -55,6 +56,9 @@ std::string json_of_parameter(const form& request, const query_parameter& parame
       !is_text && space != std::string::npos && space >= first_plus) {
     throw json_error('/' + name, "the value contains a space; in a query, write '+' as %2B");
   }
+  if (kind == form_kind::integer && looks_grouped(value)) {
+    throw json_error('/' + name, "the point may separate thousands; send only digits");
+  }
   const bool is_token = kind == form_kind::boolean
                             ? value == "true" || value == "false"
                             : !is_text && kind != form_kind::bytes && is_json_number(value);
@@ -86,7 +90,7 @@ bool is_scalar(const form& type) noexcept {
 }
 
 request_bytes read_query(const form& request, std::span<const query_parameter> parameters,
-                         omitted_fields omitted) {
+                         omitted_fields omitted, bool is_strict) {
   std::string json = "{";
   for (const query_parameter& each : parameters) {
     json += json.size() == 1 ? "" : ",";
@@ -94,7 +98,7 @@ request_bytes read_query(const form& request, std::span<const query_parameter> p
     json.append(":").append(json_of_parameter(request, each));
   }
   try {
-    return read_request(request, json + '}', omitted);
+    return read_request(request, json + '}', omitted, is_strict);
   } catch (const json_too_large&) {
     throw;
   } catch (const json_error& mistake) {

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "casty/wire/json.hpp"
 #include "wire/form_tree.hpp"
@@ -36,16 +37,27 @@ class json_too_large : public json_error {
   using json_error::json_error;
 };
 
+/// A field whose value only a request that is not strict may have.
+struct doubtful_field {
+  std::string name;   ///< with its struct: "Subscribe.plan"
+  bool is_enum;       ///< otherwise it counts days
+  std::string value;  ///< the first such value
+
+  friend bool operator==(const doubtful_field&, const doubtful_field&) = default;
+};
+
 struct request_bytes {
   std::string bytes;             ///< Decode them with `missing_fields::marked`.
   std::size_t memory_bytes = 0;  ///< Of the decoded message during its ask: see `memory_estimate`.
+  std::vector<doubtful_field> doubtful = {};
 };
 
-/// Reads the JSON of a caller. Unlike `from_json`, it refuses the forms that `to_json` writes for
-/// unusual values, such as a count for a time in the far future, because they are likely mistakes.
+/// Reads the JSON of a caller. Unlike `from_json`, it refuses likely mistakes, such as a rounded
+/// number, and values that are invalid for their type, such as February 31.
 ///
+/// @param is_strict  See `http_options`.
 /// @throws  `json_error`; `json_too_large` above `request_memory_max`.
 [[nodiscard]] request_bytes read_request(const form& request, std::string_view json,
-                                         omitted_fields omitted);
+                                         omitted_fields omitted, bool is_strict = false);
 
 }  // namespace casty::wire

@@ -189,7 +189,8 @@ int serve(casty::actor_system& system, const casty::sharded_ref<Wait>& waiters,
                .connections_max = static_cast<std::uint32_t>(std::stoul(given["connections"])),
                .allowed_hosts = given.contains("allow") ? std::vector{given["allow"]}
                                                         : std::vector<std::string>(),
-               .structured_keys = given.contains("structured")});
+               .structured_keys = given.contains("structured"),
+               .is_strict = given.contains("strict")});
   api.expose<Deposit, GetId, Quote, Note, Repeat>(accounts);
   api.expose<Withdraw>(accounts, {.requires_key = true});
   api.expose<Wait>(waiters, {.is_event_sourced = false, .deadline = 3s});

@@ -11,6 +11,15 @@ import subprocess
 
 TIMEOUT = 60
 JSON = {"Content-Type": "application/json"}
+TIME = "2027-01-31T12:00:00Z"
+# A valid field `order` of the request Quote.
+ORDER = {
+    "flag": True, "letter": "x", "small": -5, "large": 7, "single": 1, "real": 1, "text": "Käse",
+    "bytes": "/wA=", "speed": "express", "line": {"item": "tea", "count": 2},
+    "choice": {"Paid": {"amount": 7}}, "flags": [True], "numbers": [1, 2], "prices": {"EUR": 1},
+    "lines": [[1, {"item": "", "count": 1}]], "votes": [["a", True]], "pair": [3, 4],
+    "both": [-1, ""], "span": 60, "time": TIME, "date": "2024-02-29",
+}  # fmt: skip
 hosts = (f"127.{os.getpid() % 100 + 100}.{os.getpid() // 100 % 250}.{n}"
          for n in itertools.count(1))
 

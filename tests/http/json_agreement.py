@@ -19,20 +19,12 @@ import tempfile
 import unittest
 from decimal import Decimal
 
-from gateways import JSON, Gateway, hosts, settings_of
+from gateways import JSON, ORDER, TIME, Gateway, hosts, settings_of
 from json_oracle import dump, is_time, parse, pointers_of, seconds_of, validator_of
 
 PROGRAM, CLASS = sys.argv[1:3]
 SEED = int(sys.argv[3]) if len(sys.argv) > 3 else 1
 ROUNDS = int(sys.argv[4]) if len(sys.argv) > 4 else 1000
-TIME = "2027-01-31T12:00:00Z"
-ORDER = {
-    "flag": True, "letter": "x", "small": -5, "large": 7, "single": 1, "real": 1, "text": "Käse",
-    "bytes": "/wA=", "speed": "express", "line": {"item": "tea", "count": 2},
-    "choice": {"Paid": {"amount": 7}}, "flags": [True], "numbers": [1, 2], "prices": {"EUR": 1},
-    "lines": [[1, {"item": "", "count": 1}]], "votes": [["a", True]], "pair": [3, 4],
-    "both": [-1, ""], "span": 60, "time": TIME, "date": "2024-02-29",
-}  # fmt: skip
 BID = {"price": 1, "floor": 1, "fee": 1, "lots": [{"count": 2, "limit": 3}], "tip": 1, "rank": 1}
 VALUES = {
     "count": 1, "amount": -1, "currency": 840, "rights": 3, "size": "small", "wide": 2**63 - 1,
@@ -171,7 +163,7 @@ class Usual(Case):
 class Unusual(Case):
     def test_enums_times_and_containers(self):
         samples = [{name: value} for name, value in VALUES.items()]
-        for options, rounds in [([], 5 * ROUNDS), (["text"], ROUNDS)]:
+        for options, rounds in [([], 5 * ROUNDS), (["text"], ROUNDS), (["strict"], ROUNDS)]:
             self.start(*options)
             self.compare("/mirrors/{id}/Echo", samples, rounds, "values")
 

@@ -58,6 +58,13 @@ for name, read in [("date", day_of), ("date-time", seconds_of)]:
     )
 
 
+@formats.checks("int64")
+def is_unrounded(value):
+    """A double of this size has probably been rounded. Its text has a point or an exponent."""
+    is_large = isinstance(value, Decimal) and abs(value) >= 2**53
+    return not (is_large and re.search("[.E]", str(value)))
+
+
 def is_time(value):
     return isinstance(value, str) and formats.conforms(value, "date-time")
 
@@ -68,6 +75,8 @@ def is_integer(_checker, value):
 
 def meets(description, value):
     """Values of a wrong type pass, because other keywords refuse them."""
+    if description == "a date, or a midnight in UTC" and is_time(value):
+        return seconds_of(value) % 86_400 == 0
     if description == "a valid Money":
         return not re.match(r"-[0.]*[1-9]", str(value))
     if description == "each key is a valid Code" and isinstance(value, dict):

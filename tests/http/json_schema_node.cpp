@@ -81,7 +81,8 @@ casty::behavior<Mirror> mirror(const std::string& /*id*/) {
 int serve(const std::vector<std::string>& words) {
   casty::clustered_actor_system node(casty::cluster_options_of(casty::load_config(words.at(0))));
   const auto mirrors = node.spawn(casty::behaviors::sharded(mirror, {.num_shards = 1}), "mirrors");
-  casty::http_gateway api(node, {.int64_as_text = words.back() == "text"});
+  casty::http_gateway api(
+      node, {.int64_as_text = words.back() == "text", .is_strict = words.back() == "strict"});
   api.expose<Echo, Drop, Store>(mirrors, {.is_event_sourced = false});
   std::cout << api.port() << '\n' << std::flush;
   return node.run_until_signal() ? 0 : 1;

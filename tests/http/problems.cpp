@@ -4,13 +4,16 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <doctest/doctest.h>
 
+#include "core/error_detail.hpp"
+#include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/services/system_services.hpp"
-#include "sharding/crash_verdict.hpp"
 #include "support/seed_search.hpp"
 #include "support/till_kit.hpp"
 
@@ -19,6 +22,12 @@ namespace problems_test {
 struct Count {
   bool is_passed_on;
   casty::reply_to<int> reply_to;
+};
+
+struct Relay {
+  bool is_passed_on;
+  casty::reply_to<int> reply_to;
+  std::vector<casty::reply_to<int>> nested = {};
 };
 
 namespace {
@@ -40,6 +49,15 @@ problem outcome_of(const auto& reply, ask_kind kind = ask_kind::retried) {
   }
 }
 
+// Runs a test twice: the status must not depend on the text of an error.
+struct any_reasons {
+  any_reasons() {
+    SUBCASE("with reasons") {}
+    SUBCASE("with blank reasons") { blanked.emplace(); }
+  }
+  std::optional<casty::detail::blanked_reasons> blanked;
+};
+
 TEST_CASE("http/problems: without a reason, only the codes of admission give 503") {
   for (int number = 1; casty::to_string(static_cast<errc>(number)) != "unknown"; ++number) {
     const auto code = static_cast<errc>(number);
@@ -53,19 +71,20 @@ TEST_CASE("http/problems: without a reason, only the codes of admission give 503
 }
 
 TEST_CASE("http/problems: a request that crashes nodes gets 500, and a lost node gives 504") {
-  const casty::error verdict(errc::unavailable, "2" + std::string(casty::sharding::crash_verdict));
+  const casty::error verdict = casty::detail::error_access::make(
+      errc::unavailable, {casty::detail::failure_cause::crashes_owner});
 
   CHECK(problem_of_ask(verdict, ask_kind::retried).status == 500);
   CHECK(problem_of_ask(casty::error(errc::unavailable), ask_kind::retried).status == 504);
 }
 
-TEST_CASE("http/problems: a node that has not hosted the type yet gives 503") {
+TEST_CASE_FIXTURE(any_reasons, "http/problems: a node that has not hosted the type yet gives 503") {
   till_kit t;
 
   CHECK(outcome_of(t.book({})).status == 503);
 }
 
-TEST_CASE("http/problems: an overload that a handler throws gives 500") {
+TEST_CASE_FIXTURE(any_reasons, "http/problems: an overload that a handler throws gives 500") {
   till_kit t;
   t.world.on_order = [](const Order& /*order*/) { throw casty::error(errc::overloaded); };
   t.host();
@@ -73,7 +92,7 @@ TEST_CASE("http/problems: an overload that a handler throws gives 500") {
   CHECK(outcome_of(t.book({})).status == 500);
 }
 
-TEST_CASE("http/problems: a command beyond the limit of reminders gets 503") {
+TEST_CASE_FIXTURE(any_reasons, "http/problems: a command beyond the limit of reminders gets 503") {
   till_kit t;
   t.host({.reminders_max = 1});
   REQUIRE(t.book({.id = 1, .reminds = true}).has_value());
@@ -81,7 +100,9 @@ TEST_CASE("http/problems: a command beyond the limit of reminders gets 503") {
   CHECK(outcome_of(t.book({.id = 2, .reminds = true})).status == 503);
 }
 
-TEST_CASE("http/problems: Retry-After ends when the oldest key of the full budget has expired") {
+TEST_CASE_FIXTURE(
+    any_reasons,
+    "http/problems: Retry-After ends when the oldest key of the full budget has expired") {
   till_kit t;
   t.host({.keep_keys_for = 1h, .keys_max = 1});
   REQUIRE(t.kit.ask<Sum>(tills["a"].once_for("read"), 1).has_value());
@@ -117,6 +138,8 @@ TEST_CASE("http/problems: a full mailbox gives 503, unless a handler has passed 
   till_cluster t;
   int counted = 0;
   casty::sharding_options options{.num_shards = 1, .mailbox = {.capacity = 1}};
+  std::optional<casty::detail::blanked_reasons> blanked;
+  SUBCASE("with blank reasons") { blanked.emplace(); }
   SUBCASE("on the direct path") {}
   SUBCASE("with admission control") { options.wait_max = 2s; }
   t.program = [&](simulation::node& node) {
@@ -143,14 +166,51 @@ TEST_CASE("http/problems: a full mailbox gives 503, unless a handler has passed 
   });
 }
 
-TEST_CASE("http/problems: the loss of another message that holds the reply_to gives 504") {
-  const auto status_for = [](const std::string& dropped) {
-    const std::string text = "Pay to entity 'a': " + dropped + " has not reached its handler";
-    return problem_of_ask(casty::error(errc::mailbox_full, text), ask_kind::plain).status;
-  };
+// Its handler has run when it puts its `reply_to` into the last of several asks to a full mailbox.
+casty::behavior<Relay> relay(const casty::entity_ref<Relay>& busy) {
+  return behaviors::receive<Relay>(
+      [busy](casty::actor_context<Relay>& ctx, Relay m) -> casty::task<casty::behavior<Relay>> {
+        if (m.is_passed_on) {
+          busy.tell(Relay{false, casty::ignored});
+          co_await ctx.sleep(50ms);
+          busy.tell(Relay{false, casty::ignored});
+          const std::vector<casty::reply_to<int>> nested{m.reply_to};
+          m.reply_to = casty::ignored;
+          (void)ctx.ask<Relay>(busy, false, nested);
+        } else {
+          co_await ctx.sleep(1s);
+        }
+        co_return behaviors::same;
+      });
+}
 
-  CHECK(status_for("Pay") == 503);
-  CHECK(status_for("RelayPay") == 504);
+TEST_CASE("http/problems: the loss of a nested ask with the same name gives 504") {
+  till_cluster t;
+  std::map<unsigned, casty::sharded_ref<Relay>> relays;
+  t.program = [&relays](simulation::node& node) {
+    const auto make = [&relays, number = node.number()](const std::string& /*id*/) {
+      return relay(relays.at(number)["busy"]);
+    };
+    const casty::sharding_options options{.num_shards = 1, .mailbox = {.capacity = 1}};
+    relays.emplace(node.number(), node.system().spawn(behaviors::sharded(make, options), "relays"));
+  };
+  t.run([&relays](simulation::cluster& c) {
+    for (const unsigned node : {0U, 1U, 2U}) {
+      const auto reply = c[node].system().ask<Relay>(relays.at(node)["a"], true).wait();
+      c.run_for(5s);
+
+      CHECK(reply.error() == errc::mailbox_full);
+      CHECK(outcome_of(reply, ask_kind::plain).status == 504);
+    }
+    relays.clear();
+  });
+}
+
+TEST_CASE("http/problems: no text gives 503") {
+  const casty::error failure(errc::mailbox_full,
+                             "Pay to entity 'a': Pay has not reached its handler");
+
+  CHECK(problem_of_ask(failure, ask_kind::plain).status == 504);
 }
 
 struct status_audit {

@@ -11,7 +11,7 @@ import sys
 import tempfile
 import unittest
 
-from gateways import JSON, Gateway, hosts, settings_of
+from gateways import JSON, ORDER, Gateway, hosts, settings_of
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from processes import wait_until  # noqa: E402
@@ -59,6 +59,9 @@ class Routes(Case):
     def stock(self, item, query="", headers=None):
         headers = {**JSON, **(headers or {})}
         return self.call("POST", "Stock" + query, body={"item": item}, headers=headers)
+
+    def test_a_point_that_may_separate_thousands_is_refused_in_a_query(self):
+        self.assert_problem(self.get("Echo?text=a&limit=1.000"), 400, pointer="/limit")
 
     def test_a_get_reads_its_fields_from_the_query(self):
         for query, fields in [
@@ -203,6 +206,33 @@ class Routes(Case):
     def test_a_listed_host_is_allowed(self):
         for host, status in [("shop.example", 200), ("localhost", 200), ("a.shop.example", 403)]:
             self.assertEqual(self.get("List", {"Host": host})[0], status)
+
+
+class Doubts(Case):
+    def quote(self, api, speed):
+        return api.call("/accounts/a/Quote", {"order": {**ORDER, "speed": speed}})
+
+    def test_without_is_strict_each_doubt_is_accepted_and_logged_once(self):
+        api = self.start(next(hosts))
+        for _ in range(2):
+            self.assertEqual(self.quote(api, 200)[0], 200)
+            self.assertEqual(api.call("/accounts/a//GetId"), (200, "a/"))
+        self.assertEqual(api.call("/accounts/a/b/Deposit", {"cents": "1.000"})[0], 400)
+
+        wait_until("the warnings", lambda: "empty segment" in api.log.read_text())
+        warnings = [each for each in api.log.read_text().splitlines() if "is_strict" in each]
+        self.assertEqual(len(warnings), 2, warnings)
+        self.assertIn("Everything.speed", warnings[0])
+        self.assertIn("/accounts/{id}/GetId", warnings[1])
+
+    def test_is_strict_refuses_numbers_without_a_name_and_empty_segments(self):
+        api = self.start(next(hosts), "strict")
+        self.assert_problem(self.quote(api, 200), 400, pointer="/order/speed")
+        self.assertEqual(self.quote(api, "express")[0], 200)
+        for path in ["a//GetId", "/a/GetId", "a//b/GetId"]:
+            self.assert_problem(api.call("/accounts/" + path), 404, code="no_route")
+        self.assertEqual(api.call("/accounts/a/b/GetId"), (200, "a/b"))
+        self.assertEqual(api.call("/accounts/a%2F/GetId"), (200, "a/"))
 
 
 class Start(Case):

@@ -14,6 +14,7 @@
 #include <doctest/doctest.h>
 
 #include "cluster/clients/client_messages.hpp"
+#include "cluster/compat/client_update.hpp"
 #include "cluster/membership/levels.hpp"
 #include "cluster/membership/membership_messages.hpp"
 #include "cluster/services/store_record_text.hpp"
@@ -24,6 +25,7 @@
 #include "support/folder.hpp"
 #include "support/golden.hpp"
 #include "support/source_path.hpp"
+#include "wire/field_plan.hpp"
 
 namespace {
 
@@ -282,6 +284,13 @@ void check_additions(releases::samples actual, const char* path) {
 
   CHECK(actual.size() == expected.size());
   for (const auto& [name, bytes] : expected) {
+    // A message between actors may gain last fields, which the other release skips.
+    if (name.starts_with("schema/") && actual[name] != bytes) {
+      constexpr auto peer = casty::wire::detail::origin::peer;
+      CHECK_MESSAGE(casty::wire::extends(actual[name], bytes), name);
+      CHECK_MESSAGE(casty::wire::field_plan(bytes, actual[name], peer).fits(), name);
+      continue;
+    }
     const std::size_t size = name.starts_with("record/") ? bytes.size() : std::string::npos;
     check_bytes(name, bytes_of(actual[name].substr(0, size)), bytes);
   }
@@ -321,7 +330,8 @@ TEST_CASE("releases/node_protocol: the additions of version 6 are decoded and en
     check_bytes(name, encode(cluster::decode_poll(bytes_of(bytes))), bytes);
   }
   for (const auto& [name, bytes] : frozen("client_reply/", version_6)) {
-    check_bytes(name, encode(cluster::decode_client_reply(bytes_of(bytes))), bytes);
+    const cluster::client_reply decoded = cluster::decode_client_reply(bytes_of(bytes));
+    check_bytes(name, cluster::compat::encode_for_older_client(decoded), bytes);
   }
   for (const auto& [name, bytes] : frozen("note/", version_6)) {
     casty::replication::note_writer writer;

@@ -20,8 +20,13 @@
 #include "sharding/storage/part_messages.hpp"
 #include "support/bytes.hpp"
 
-// record.py compiles this file with earlier releases, which have `call_content` in wake_host.hpp.
-#if __has_include("sharding/wake/task_codec.hpp")
+// record.py compiles this file with earlier releases, which have these encodings elsewhere.
+#if __has_include("sharding/compat/task_codec.hpp")
+#include "cluster/compat/client_update.hpp"
+#include "remote/failure_notice.hpp"
+#include "sharding/compat/task_codec.hpp"
+#define CASTY_HAS_COMPAT
+#elif __has_include("sharding/wake/task_codec.hpp")
 #include "sharding/wake/task_codec.hpp"
 #endif
 
@@ -44,8 +49,13 @@ void add_client_messages(samples& made, const cluster_state& state) {
                          .new_types = {"accounts", "unknown"},
                          .is_leaving = true};
   const auto add = [&](const std::string& name, decltype(client_reply::content) content) {
-    made["client_reply/" + name] = support::text_of(encode(
-        client_reply{.number = 1, .sent_at = 2, .cluster_id = 4, .content = std::move(content)}));
+    const client_reply reply{
+        .number = 1, .sent_at = 2, .cluster_id = 4, .content = std::move(content)};
+#ifdef CASTY_HAS_COMPAT
+    made["client_reply/" + name] = support::text_of(compat::encode_for_older_client(reply));
+#else
+    made["client_reply/" + name] = support::text_of(encode(reply));
+#endif
   };
   made["client_poll/poll"] = support::text_of(encode(poll));
   add("update", update_for(state, poll, 102));
@@ -142,6 +152,9 @@ void add_gossip_records(samples& made) {
 void add_messages(samples& made) {
   using namespace casty::detail;
   using casty::wire::description_of;
+#ifdef CASTY_HAS_COMPAT
+  using namespace casty::sharding::compat;
+#endif
   made["schema/shard_call"] = description_of<shard_call>;
   made["schema/call_result"] = description_of<call_result>;
   made["schema/part_request"] = description_of<casty::sharding::part_request>;
@@ -156,11 +169,19 @@ void add_messages(samples& made) {
                    .erasure_id = 7,
                    .values = {"value"},
                    .epoch = 8});
-  made["opcode/failed"] = support::text_of(
-      casty::remote::failure_notice(6, 0x0A0A, 5, casty::errc::start_failed, "reason").view());
+  made["opcode/failed"] = failure_sample(6, casty::errc::start_failed);
 }
 
 }  // namespace
+
+std::string failure_sample(std::uint16_t version, casty::errc failure) {
+#ifdef CASTY_HAS_COMPAT
+  const auto bytes = casty::remote::failure_notice(version, 0x0A0A, 5, {failure, "reason"});
+#else
+  const auto bytes = casty::remote::failure_notice(version, 0x0A0A, 5, failure, "reason");
+#endif
+  return std::string(support::text_of(bytes.view()));
+}
 
 const net::node_credentials& credentials_with_clients() {
   static const net::node_credentials credentials = [] {

@@ -50,8 +50,7 @@ void add_records(samples& made) {
 void add_opcodes(samples& made) {
   using casty::errc;
   for (const errc failure : {errc::overloaded, errc::handler_failed, errc::key_reused}) {
-    made["opcode/failed_" + std::string(to_string(failure))] =
-        support::text_of(casty::remote::failure_notice(7, 0x0A0A, 5, failure, "reason").view());
+    made["opcode/failed_" + std::string(to_string(failure))] = failure_sample(7, failure);
   }
   casty::wire::byte_buffer late;
   casty::remote::write_opcode(late, casty::remote::opcode::late);

@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 
+#include "casty/core/error.hpp"
 #include "net/peer/handshake.hpp"
 
 namespace releases {
@@ -31,5 +32,8 @@ inline const casty::net::node_credentials& acceptor_credentials() {
 [[nodiscard]] const casty::net::node_credentials& credentials_with_clients();
 inline constexpr casty::net::nonce acceptor_nonce = {9, 8, 7};
 inline constexpr std::uint64_t acceptor_received = 17;
+
+/// An `opcode::failed` with a reason.
+[[nodiscard]] std::string failure_sample(std::uint16_t version, casty::errc failure);
 
 }  // namespace releases

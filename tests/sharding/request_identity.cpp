@@ -5,19 +5,11 @@
 
 #include <doctest/doctest.h>
 
-#include "persistence/detail/number_refusal.hpp"
-
 namespace request_identity_test {
 
 namespace {
 
 namespace detail = casty::detail;
-using casty::errc;
-
-static_assert(detail::decode_refusal(errc::conflict) == detail::number_refusal::this_attempt);
-static_assert(detail::decode_refusal(errc::bad_argument) == detail::number_refusal::all_attempts);
-static_assert(detail::encode_command_failure(errc::conflict) == errc::handler_failed);
-static_assert(detail::encode_command_failure(errc::full) == errc::full);
 
 struct empty_parcel final : detail::shard_parcel {
   using shard_parcel::shard_parcel;

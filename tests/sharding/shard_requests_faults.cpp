@@ -13,7 +13,7 @@
 #include "casty/persistence.hpp"
 #include "casty/sharding/sharded.hpp"
 #include "casty/simulation.hpp"
-#include "sharding/crash_verdict.hpp"
+#include "core/error_detail.hpp"
 #include "support/seed_range.hpp"
 #include "support/simulated_members.hpp"
 #include "support/slow_journal.hpp"
@@ -100,7 +100,7 @@ bool is_blamed_for_crashes(const request& ended, const State& state) {
     (void)ended.balance.value();
     return false;
   } catch (const casty::error& failure) {
-    return casty::sharding::is_crash_verdict(failure) &&
+    return casty::detail::facts_of(failure).cause == casty::detail::failure_cause::crashes_owner &&
            state.crashes - ended.earlier_restarts >= 2;
   }
 }

@@ -54,10 +54,10 @@ BUGS = {
         ("return open > asker->", "return !BUG && open > asker->"),
     ],
     "the queue of a sender has no limit": [
-        ("const bool is_full = waiting_", "const bool is_full = !BUG && waiting_"),
+        ("if (!request.replaces_plain_ask && ", "if (!BUG && !request.replaces_plain_ask && "),
     ],
     "a standing queue of a sender refuses nothing": [
-        ("request->avoids_backlog && ", "!BUG && request->avoids_backlog && "),
+        ("request.avoids_backlog && ", "!BUG && request.avoids_backlog && "),
     ],
     "a sender sends late requests": [
         ("return is_late &&", "return !BUG && is_late &&"),

@@ -14,6 +14,7 @@ enum class Rights : std::uint8_t { read = 1, write = 2, share = 8, own = 128 };
 enum class Mode : std::uint8_t { none, in, out };
 enum class Level : std::uint8_t { low, middle, high };
 enum class Size : std::int32_t { small, large };
+enum class Numbered : std::uint16_t { first, last = 999 };
 enum class Wide : std::int64_t { near, far = INT64_MAX };
 enum class Toggle : bool { off, on };
 // No code may name these enumerators, because clang would then instantiate them for that code.
@@ -32,4 +33,8 @@ constexpr Mode operator|(Mode left, Mode right) {
 template <>
 struct casty::schema<json_enums::Size> {
   static constexpr bool names_only = true;
+};
+template <>
+struct casty::schema<json_enums::Numbered> {
+  static constexpr bool names_only = false;
 };

@@ -193,6 +193,8 @@ def wrong_folder_arrows(tree):
     for layer, folders in (("runtime", RUNTIME), ("cluster", CLUSTER)):
         for name in tree.under(f"src/{layer}/"):
             folder = name.split("/")[2]
+            if folder == "compat":  # it serves all of them
+                continue
             if folder not in folders:
                 yield f"{name}: '{folder}' is not a folder of the {layer}"
                 continue

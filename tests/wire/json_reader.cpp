@@ -46,7 +46,7 @@ std::string read_as(std::string_view json) {
 TEST_CASE("wire/json_reader: an integer may have each spelling of its exact value") {
   CHECK(read_as<std::vector<std::int64_t>>(R"([1e3,1.0E7,1200e-2,0.05e+2,-0.0,"007","2.0"])") ==
         "[1000,10000000,12,5,0,7,2]");
-  CHECK(read_as<std::uint64_t>("1.8446744073709551615e19") == "18446744073709551615");
+  CHECK(read_as<std::uint64_t>("9.007199254740991e15") == "9007199254740991");
   CHECK(read_as<std::uint64_t>("0e99999999999999999999999") == "0");
   for (const char* const each : {"1e-1", "1.25e1", "1.8446744073709551616e19", R"("1e3")",
                                  "1e99999999999999999999999", "1e-99999999999999999999999"}) {
@@ -55,7 +55,35 @@ TEST_CASE("wire/json_reader: an integer may have each spelling of its exact valu
   }
 }
 
-TEST_CASE("wire/json_reader: a count stands for a time only in the years 2000 to 2200") {
+TEST_CASE("wire/json_reader: a number that may be rounded or grouped is refused") {
+  for (const char* const each : {"1.2345678901234568e+18", "9007199254740992.0", "-1E18"}) {
+    CAPTURE(each);
+    CHECK(read_as<std::int64_t>(each).find("has probably been rounded") != std::string::npos);
+  }
+  CHECK(read_as<std::int64_t>(R"("1.000")").starts_with(": the point may separate thousands"));
+  CHECK(read_as<std::int64_t>("1234567890123456789") == "1234567890123456789");
+  CHECK(casty::from_json<std::uint64_t>("1.8446744073709551615e19") == UINT64_MAX);
+}
+
+template <class Time>
+void check_round_trips() {
+  const chrono::sys_days last_day = chrono::year::max() / 12 / 31;
+  const chrono::sys_days first_day = chrono::year::min() / 1 / 1;
+  for (const Time each : {Time::max(), Time::min(), Time(last_day), Time(first_day)}) {
+    CHECK(read_as<Time>(casty::to_json(each)) == casty::to_json(each));
+  }
+}
+
+TEST_CASE(
+    "wire/json_reader: a request may have the counts that casty writes for never and always") {
+  CHECK(read_as<chrono::sys_days>("20270131").starts_with(": the number"));
+  CHECK(read_as<chrono::sys_seconds>("631152000000").starts_with(": the number"));  // 1990 in ms
+  check_round_trips<chrono::sys_days>();
+  check_round_trips<chrono::sys_seconds>();
+  check_round_trips<chrono::sys_time<chrono::milliseconds>>();
+}
+
+TEST_CASE("wire/json_reader: a count stands for a near time only in the years 2000 to 2200") {
   CHECK(read_as<chrono::sys_seconds>("946684800") == R"("2000-01-01T00:00:00Z")");
   CHECK(read_as<chrono::sys_seconds>(R"("7289654399")") == R"("2200-12-31T23:59:59Z")");
   for (const char* const each :
@@ -119,6 +147,34 @@ TEST_CASE("wire/json_reader: a number that is known to be no enumerator is refus
   CHECK(read_as<Rights>("4") == ": expected one of: read, write, share");
   CHECK(read_as<Toggle>("200") == ": expected one of: off, on");
   CHECK(read_as<Size>("200") == ": expected one of: small, large");
+}
+
+struct Booking {
+  std::vector<Currency> currencies;
+  std::optional<chrono::sys_days> day;
+  std::optional<Numbered> code;
+};
+
+wire::request_bytes read_booking(std::string_view json, bool is_strict) {
+  return wire::read_request(*wire::detail::forms_of<Booking>().root(), json,
+                            wire::omitted_fields::empty, is_strict);
+}
+
+TEST_CASE(
+    "wire/json_reader: a doubtful value is reported once by its field, or refused if strict") {
+  using doubts = std::vector<wire::doubtful_field>;
+  const char* const numbers = R"({"currencies":[840,-1]})";
+  const char* const local_midnight = R"({"currencies":[],"day":"2027-01-31T00:00:00+01:00"})";
+  const char* const clear =
+      R"({"currencies":["cad"],"day":"2027-01-31T01:00:00+01:00","code":999})";
+
+  CHECK(read_booking(numbers, false).doubtful == doubts{{"Booking.currencies", true, "840"}});
+  CHECK(read_booking(local_midnight, false).doubtful ==
+        doubts{{"Booking.day", false, "2027-01-31T00:00:00+01:00"}});
+  CHECK(read_booking(clear, false).doubtful.empty());
+  CHECK_THROWS_AS((void)read_booking(numbers, true), casty::json_error);
+  CHECK_THROWS_AS((void)read_booking(local_midnight, true), casty::json_error);
+  CHECK_NOTHROW((void)read_booking(clear, true));
 }
 
 namespace {

@@ -15,6 +15,7 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_to.hpp>
 
+#include "compat/dropped_call.hpp"
 #include "node_client.hpp"
 #include "observe/query.hpp"
 #include "output.hpp"
@@ -64,7 +65,8 @@ std::string work_table(const boost::json::array& items) {
     }
     const std::string reason =
         each.as_object().contains("reason") ? work_field(each, "reason") : "";
-    const bool is_dropped = reason == "dropped by an operator";
+    const boost::json::value* const flag = each.as_object().if_contains("is_dropped");
+    const bool is_dropped = flag != nullptr ? flag->as_bool() : compat::is_reason_of_drop(reason);
     const std::string ending = is_dropped ? reason : "unanswered at its time limit";
     if ((!reason.empty() && !is_dropped) || work_field(each, "state") == "failing") {
       contents += work_field(each, "item") + "  last failure: " +

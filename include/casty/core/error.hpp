@@ -6,7 +6,13 @@
 #include <exception>
 #include <string_view>
 
+#include "casty/core/detail/failure.hpp"
+
 namespace casty {
+
+namespace detail {
+struct error_access;
+}  // namespace detail
 
 /// The reason why an operation has failed.
 enum class errc : std::uint8_t {
@@ -50,8 +56,11 @@ class error : public std::exception {
   [[nodiscard]] const char* what() const noexcept override { return text_; }
 
  private:
+  friend detail::error_access;
+
   errc code_;
   char text_[495];
+  detail::failure_facts facts_ = {};
 };
 
 namespace detail {
@@ -62,6 +71,7 @@ struct reply_operations;
 // The reason for a failed ask. The error text is created only when the error is thrown.
 struct ask_failure {
   errc code = errc{};
+  std::uint8_t facts = 0;                        // packed: see runtime/messaging/ask_errors.cpp
   std::uint16_t timeout = 0;                     // packed: see runtime/messaging/ask.hpp
   std::uint32_t generation = 0;                  // incarnation of `receiver`
   cell* receiver = nullptr;                      // null if no actor was asked

@@ -51,6 +51,10 @@ struct http_options {
   /// Reads a quoted `Idempotency-Key` as a structured field (RFC 8941): decodes its escapes, and
   /// ignores its parameters. With false, both are a part of the key.
   bool structured_keys = false;
+  /// Refuses input that is likely a mistake: a number without a name for an enum, a time that is
+  /// not a midnight in UTC for a day, and an empty segment in the id of a path. With false, the
+  /// gateway accepts these, and logs a warning once for each field or route.
+  bool is_strict = false;
 };
 
 /// The HTTP status for one reason of a `verdict`.

@@ -179,13 +179,12 @@ std::string admin::status(duration now) const {
         "The export of this node makes no progress; its disk may hang. To end it, run: casty "
         "cluster resume");
   }
-  const net::link_problems links = settings_.link_problems();
   for (const observe::finding& each : noted.findings) {
-    notes.push_back(without_forget_advice(links, each.text));
+    notes.push_back(each.text);
   }
-  const std::string waiting = json_array(obstacles(now), [&links](const obstacle& each) {
+  const std::string waiting = json_array(obstacles(now), [](const obstacle& each) {
     return json_object({{"reason", json_string(each.reason)},
-                        {"text", json_string(without_forget_advice(links, each.text))},
+                        {"text", json_string(each.text)},
                         {"nodes", json_strings(each.nodes)}});
   });
   return json_object(

@@ -76,11 +76,23 @@ void begin_erasure(admin_call& call) {
   call.reply_with("listing", json_string(id));
 }
 
+casty::detail::operator_task task_in(const observe::query& asked) {
+  using enum casty::detail::operator_action;
+  const std::string action = asked.text("action");
+  if (action == "show") {
+    return {.action = show, .shows_all = asked.text("item") == "all"};
+  }
+  return {.action = action == "list"    ? list
+                    : action == "retry" ? retry
+                    : action == "drop"  ? drop
+                                        : none,
+          .item = asked.text("item")};
+}
+
 void begin_work_order(admin_call& call) {
   const observe::query asked(call.words[0]);
   const std::string id = call.node.listings().order(
-      call.now,
-      {asked.text("type"), asked.text("id"), asked.text("action"), asked.text("item"), {}});
+      call.now, {asked.text("type"), asked.text("id"), task_in(asked), {}});
   call.reply_with("listing", json_string(id));
 }
 

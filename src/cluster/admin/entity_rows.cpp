@@ -55,6 +55,7 @@ std::vector<std::string> work_rows(const casty::detail::work_listing& listing,
                                          {"interval_ms", std::to_string(each.interval)},
                                          {"receiver", json_string(each.receiver)},
                                          {"reason", json_string(each.reason)},
+                                         {"is_dropped", observe::json_bool(each.is_dropped)},
                                          {"content", shown_json(each.content, names)}}));
   }
   if (listing.left_out != 0) {

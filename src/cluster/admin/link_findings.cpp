@@ -40,16 +40,6 @@ std::size_t find_with_port(const std::string& text, const std::string& words) {
   return at;
 }
 
-// The owner of a shard writes this advice, and may be another node.
-void remove_forget_advice(std::string& text, const std::string& address) {
-  const std::string advice = ", run: casty cluster forget " + address;
-  const std::size_t at = find_with_port(text, advice);
-  const std::size_t begin = text.rfind(", or, ", at);
-  if (at != std::string::npos && begin != std::string::npos) {
-    text.erase(begin, at + advice.size() - begin);
-  }
-}
-
 }  // namespace
 
 std::string advice_on_missing(const net::link_problems& problems,
@@ -62,18 +52,6 @@ std::string advice_on_missing(const net::link_problems& problems,
                           : link_reasons(refusals) + ' ' + refusal_remedy;
 }
 
-std::string without_forget_advice(const net::link_problems& problems, std::string text) {
-  net::link_problems named;
-  for (const auto& each : refusals_among(problems)) {
-    const std::size_t length = text.size();
-    remove_forget_advice(text, each.first);
-    if (text.size() != length) {
-      named.insert(each);
-    }
-  }
-  return named.empty() ? text : text + link_reasons(named) + ' ' + refusal_remedy;
-}
-
 void explain_links(const net::link_problems& problems, std::vector<observe::finding>& findings) {
   const net::link_problems refusals = refusals_among(problems);
   for (observe::finding& found : findings) {
@@ -83,9 +61,6 @@ void explain_links(const net::link_problems& problems, std::vector<observe::find
         return find_with_port(found.text, ' ' + each.first) == std::string::npos;
       });
       found.text += link_reasons(named);
-    }
-    for (const auto& each : refusals) {
-      remove_forget_advice(found.text, each.first);
     }
   }
   if (!refusals.empty()) {

@@ -17,12 +17,8 @@ namespace casty::cluster {
                                             const std::vector<std::string>& missing,
                                             const std::string& if_gone);
 
-/// Replaces the advice to forget a peer that refuses connections with the reason of the refusal.
-[[nodiscard]] std::string without_forget_advice(const net::link_problems& problems,
-                                                std::string text);
-
 /// Adds the reasons to the findings about unreachable peers. For peers that refuse connections, it
-/// puts a finding first, and removes the advice to forget them.
+/// puts a finding first.
 void explain_links(const net::link_problems& problems, std::vector<observe::finding>& findings);
 
 }  // namespace casty::cluster

@@ -78,7 +78,10 @@ client_poll decode_poll(byte_view bytes) {
   throw error(errc::corrupt, "the poll of a client is too large");
 }
 
-client_reply decode_client_reply(byte_view bytes) { return wire::decode<client_reply>(bytes); }
+client_reply decode_client_reply(byte_view bytes) {
+  return wire::detail::decode_with<client_reply>(bytes, wire::missing_fields::defaulted,
+                                                 wire::detail::origin::peer);
+}
 
 std::uint64_t last_change_of(const cluster_state& state, const std::string& type) {
   const auto found = state.get().shards.find(type);

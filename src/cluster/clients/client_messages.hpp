@@ -52,10 +52,7 @@ struct changed_type {
   shard_type head = {};                        // without rows
   std::optional<replicated_type> copies = {};  // likewise
   std::vector<changed_row> rows = {};
-
-  // Clients of all releases replace `head.users`, so that list can carry the form of the type.
-  void mark_hosted() { head.users = {0}; }
-  [[nodiscard]] bool is_hosted() const noexcept { return !head.users.empty(); }
+  bool is_hosted = false;
 };
 
 /// Renews the lease.
@@ -98,6 +95,7 @@ struct client_reply {
 [[nodiscard]] std::vector<std::byte> encode(const client_reply& reply);
 /// @throws  `casty::error` with corrupt, like the next function.
 [[nodiscard]] client_poll decode_poll(byte_view bytes);
+/// The reply of an earlier release lacks the last fields.
 [[nodiscard]] client_reply decode_client_reply(byte_view bytes);
 
 /// The index of the last change of a type's owners or copies.

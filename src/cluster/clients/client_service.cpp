@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <vector>
 
+#include "cluster/compat/client_update.hpp"
 #include "cluster/services/hosted_types.hpp"
 
 namespace casty::cluster {
@@ -44,7 +45,7 @@ void client_service::mark_if_hosted(client_update& update, const std::string& ty
     }
     update.types[type] = changes_of(state.get(), type, known);
   }
-  update.types[type].mark_hosted();
+  update.types[type].is_hosted = true;
 }
 
 void client_service::serve(const net::node_identity& from, const client_poll& poll) {
@@ -147,7 +148,9 @@ void client_service::reply(const std::string& address, const client_poll& poll,
                            decltype(client_reply::content) content) {
   client_reply made{poll.number, poll.sent_at, core_() == nullptr ? 0 : core_()->cluster_id(),
                     std::move(content)};
-  std::vector<std::byte> bytes = encode(made);
+  const bool is_older = std::holds_alternative<client_update>(made.content) &&
+                        node_.client_version(address) < compat::hosted_field_version;
+  std::vector<std::byte> bytes = is_older ? compat::encode_for_older_client(made) : encode(made);
   if (bytes.size() >= net::frame_bytes_max) {
     made.content =
         client_refusal{false, "the types of this client have too many shards for one message"};

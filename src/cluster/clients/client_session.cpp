@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "cluster/compat/client_update.hpp"
 #include "cluster/state/features.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "net/transport/tls_refusal.hpp"
@@ -146,7 +147,7 @@ void client_session::missed(const std::string& address, std::string_view reason)
 }
 
 void client_session::received(const net::node_identity& from, byte_view message) {
-  client_reply reply = decode_client_reply(message);
+  client_reply reply = compat::reply_from_older_leader(decode_client_reply(message));
   if (std::holds_alternative<client_notice>(reply.content)) {
     if (!search_.awaits(from.address)) {  // otherwise the reply will be later than the notice
       poll_after({});
@@ -202,7 +203,7 @@ void client_session::accept(const std::string& leader, const client_reply& reply
   }
   for (const auto& [name, type] : update.types) {
     types_.insert(name);
-    if (type.is_hosted()) {
+    if (type.is_hosted) {
       events_.type_hosted(name);
     }
   }

@@ -97,7 +97,9 @@ node_membership::node_membership(actor_system& system, remote::node& node,
               .link_problems = std::bind_front(&remote::node::link_problems, &node)},
              seeds_, driver_, journals_, shards_, copy_admin(services_, copies_), data_admin(data_),
              transfer_admin(system, transfers_), listing_admin(system)),
-      driver_(with_duties(std::move(settings), shards_.strategies(), clients_), *this) {}
+      driver_(with_duties(std::move(settings), shards_.strategies(), clients_), *this) {
+  copies_.reports().set_link_problems(std::bind_front(&remote::node::link_problems, &node));
+}
 
 dormant_types::sources node_membership::dormancy_sources() {
   return {.has_started = [this](member_id id) { return copies_.answers().has_started(id); },

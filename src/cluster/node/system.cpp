@@ -342,6 +342,7 @@ struct clustered_actor_system::parts {
   }
 
   void finish_requests(duration since) {
+    services().shards.node_terminates();
     pass_data_phase(cluster::data_phase::closing, reply_timeout,
                     "operations on distributed data are still open, and may be lost");
     platform->wait_until([this] { return !detail::has_open_requests(*node.system()); },

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "casty/core/duration.hpp"
+#include "cluster/services/forget_advice.hpp"
 #include "cluster/services/store_record.hpp"
 #include "cluster/state/copy_table.hpp"
 
@@ -77,6 +78,7 @@ struct shard_report {
   std::string waits_for = {};  // empty: the shard serves
   bool needs_recover = false;  // only the return of a store, or `recover`, ends the wait
   std::map<store_id, std::uint64_t> lag = {};  // indexes that copies lack, if they catch up
+  forget_advice advice = {};
 
   friend bool operator==(const shard_report&, const shard_report&) = default;
 };

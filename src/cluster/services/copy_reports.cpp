@@ -4,12 +4,15 @@
 #include <cstddef>
 #include <iterator>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <utility>
 
+#include "cluster/compat/forget_clause.hpp"
 #include "cluster/services/record_text.hpp"
 #include "cluster/state/shard_ranges.hpp"
 #include "core/containers.hpp"
+#include "runtime/services/printable_text.hpp"
 
 namespace casty::cluster {
 
@@ -28,8 +31,10 @@ std::string shortened(const std::string& text, std::size_t bytes_max) {
   return text.size() <= bytes_max ? text : text.substr(0, bytes_max) + "...";
 }
 
-copy_reports::record bounded_record(const copy_report& report) {
-  copy_reports::record made{.store_problem = shortened(report.store_problem, reason_bytes_max)};
+copy_reports::publication bounded_publication(const copy_report& report) {
+  copy_reports::publication whole;
+  copy_reports::record& made = whole.first;
+  made.store_problem = shortened(report.store_problem, reason_bytes_max);
   std::vector<const shard_report*> shards;
   for (const shard_report& each : report.shards) {
     if (each.shard >= shards_of_a_type_max) {
@@ -48,19 +53,49 @@ copy_reports::record bounded_record(const copy_report& report) {
   });
   shards.resize(std::min(shards.size(), details_max));
   for (const shard_report* const each : shards) {
-    shard_report& detail = made.details.emplace_back(*each);
-    detail.waits_for = shortened(detail.waits_for, reason_bytes_max);
+    made.details.push_back({each->shard, shortened(each->waits_for, reason_bytes_max),
+                            each->needs_recover, each->lag});
+    copy_reports::shard_details& detail = made.details.back();
+    if (!each->advice.address.empty()) {
+      whole.advice[each->shard] = each->advice;
+    }
     while (detail.lag.size() > lags_max) {
       detail.lag.erase(std::prev(detail.lag.end()));
     }
   }
-  return made;
+  return whole;
 }
 
-shard_report report_in(const copy_reports::record& published, std::uint32_t shard) {
-  const auto detail = std::ranges::find(published.details, shard, &shard_report::shard);
+std::string text_of_publication(const copy_reports::publication& published) {
+  return record_text(published.first) +
+         (published.advice.empty() ? "" : record_text(published.advice));
+}
+
+// Like `record_value`.
+copy_reports::publication publication_in(const std::string& text) try {
+  copy_reports::publication published;
+  wire::input_archive archive;
+  archive.begin(std::as_bytes(std::span(text)), wire::missing_fields::defaulted);
+  archive(published.first);
+  if (archive.bytes().left() != 0) {
+    archive(published.advice);
+  }
+  return published;
+} catch (const error&) {
+  return {};
+}
+
+shard_report report_in(const copy_reports::publication& whole, std::uint32_t shard) {
+  const copy_reports::record& published = whole.first;
+  const auto detail =
+      std::ranges::find(published.details, shard, &copy_reports::shard_details::shard);
   if (detail != published.details.end()) {
-    return *detail;
+    shard_report report{shard, detail->waits_for, detail->needs_recover, detail->lag};
+    if (const forget_advice* const advice = find_value(whole.advice, shard)) {
+      report.advice = *advice;
+    }
+    compat::take_forget_clause(report);
+    return report;
   }
   return {.shard = shard,
           .waits_for = has_shard_bit(published.waiting, shard)
@@ -135,19 +170,19 @@ std::string copy_reports::absent_stores_text(const std::string& name,
 }
 
 void copy_reports::publish(const std::string& type, const copy_report& report) {
-  record made = bounded_record(report);
-  const bool is_empty = made == record();
+  publication made = bounded_publication(report);
+  const bool is_empty = made == publication();
   const cluster_state* const state = host_.state();
   const replicated_type* const copies =
       state == nullptr ? nullptr : find_copies(state->get().copies, type);
   if (copies != nullptr && !is_empty) {
     for (const copy_row& row : copies->rows) {
-      made.lost_at = std::max(made.lost_at, row.lost_at);
+      made.first.lost_at = std::max(made.first.lost_at, row.lost_at);
     }
   }
   if (std::exchange(own_[type], made) != made) {
     host_.write_record(std::string(copies_key_prefix) + type,
-                       is_empty ? std::nullopt : std::optional(record_text(made)));
+                       is_empty ? std::nullopt : std::optional(text_of_publication(made)));
   }
 }
 
@@ -156,7 +191,12 @@ bool copy_reports::record_changed(member_id writer, const std::string& key,
   if (!key.starts_with(copies_key_prefix)) {
     return false;
   }
-  update_record(others_, {key.substr(copies_key_prefix.size()), writer}, value);
+  const std::tuple name(key.substr(copies_key_prefix.size()), writer);
+  if (value == nullptr) {
+    others_.erase(name);
+  } else {
+    others_[name] = publication_in(*value);
+  }
   return true;
 }
 
@@ -164,11 +204,26 @@ bool copy_reports::record_changed(member_id writer, const std::string& key,
 void copy_reports::member_ended() {
   others_.clear();
   for (const auto& [type, published] : own_) {
-    publish(type, {.store_problem = published.store_problem});
+    publish(type, {.store_problem = published.first.store_problem});
   }
 }
 
-const copy_reports::record* copy_reports::find(const std::string& type, member_id writer) const {
+// A node that refuses connections still runs, and has its data.
+std::string copy_reports::text_of_advice(const forget_advice& advice) const {
+  const net::link_problems problems =
+      link_problems_ && !advice.address.empty() ? link_problems_() : net::link_problems();
+  const net::link_problem* const problem = find_value(problems, advice.address);
+  if (problem == nullptr || !problem->is_refusal) {
+    return advice.text();
+  }
+  std::string text = "; there is no connection to " + advice.address + ": ";
+  casty::detail::append_printable(text, problem->reason);
+  return text +
+         "; a node that replies is not lost, so correct the certificates, secrets or versions";
+}
+
+const copy_reports::publication* copy_reports::find(const std::string& type,
+                                                    member_id writer) const {
   return writer == host_.self() ? find_value(own_, type)
                                 : find_value(others_, std::tie(type, writer));
 }
@@ -185,15 +240,16 @@ std::vector<shard_report> copy_reports::shards_of(const std::string& type) const
   const std::set<store_id> expected = expected_files(type, *copies);
   std::vector<shard_report> reports;
   for (std::uint32_t shard = 0; shard < owners.size(); ++shard) {
-    const record* const published = find(type, owners[shard].owner);
+    const publication* const published = find(type, owners[shard].owner);
     if (std::ranges::binary_search(absent, shard)) {
       const auto is_expected = [&](store_id id) { return expected.contains(id); };
       reports.push_back(
           {.shard = shard,
            .waits_for = "its in-sync copies are absent, on " + addresses_of_sets(*copies, {shard}),
            .needs_recover = std::ranges::none_of(copies->rows[shard].in_sync, is_expected)});
-    } else if (published != nullptr && published->lost_at >= copies->rows[shard].lost_at) {
+    } else if (published != nullptr && published->first.lost_at >= copies->rows[shard].lost_at) {
       if (shard_report report = report_in(*published, shard); report != shard_report{shard}) {
+        report.waits_for += text_of_advice(report.advice);
         reports.push_back(std::move(report));
       }
     }
@@ -210,9 +266,9 @@ std::string copy_reports::loss_of(const std::string& type) const {
 std::map<std::string, std::string> copy_reports::store_problems(const std::string& type) const {
   std::map<std::string, std::string> problems;
   for (const auto& [id, each] : host_.state()->members()) {
-    if (const record* const published = find(type, id);
-        published != nullptr && !published->store_problem.empty()) {
-      problems[each.node.address] = published->store_problem;
+    if (const publication* const published = find(type, id);
+        published != nullptr && !published->first.store_problem.empty()) {
+      problems[each.node.address] = published->first.store_problem;
     }
   }
   return problems;

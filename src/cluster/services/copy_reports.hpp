@@ -9,11 +9,13 @@
 #include <set>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "cluster/services/copy_directory.hpp"
 #include "cluster/services/member_answers.hpp"
 #include "cluster/state/cluster_service.hpp"
+#include "net/peer/link_problem.hpp"
 
 namespace casty::cluster {
 
@@ -33,7 +35,7 @@ class copy_reports {
   // For a member.
 
   /// The reports of the current owners, in the order of the shards. Shards whose in-sync stores are
-  /// all absent wait, too.
+  /// all absent wait, too. Each reason ends with the text of its advice.
   [[nodiscard]] std::vector<shard_report> shards_of(const std::string& type) const;
   /// The reason of the first of these shards that needs `recover`; empty if there is none.
   [[nodiscard]] std::string loss_of(const std::string& type) const;
@@ -46,27 +48,50 @@ class copy_reports {
   /// The most important reason why shards of the type wait. Empty if none is known.
   [[nodiscard]] std::string obstacle_of(const std::string& type) const;
 
-  /// The value of a gossip record.
+  /// For `shards_of`.
+  void set_link_problems(std::function<net::link_problems()> problems) noexcept {
+    link_problems_ = std::move(problems);
+  }
+
+  /// The fields of a `shard_report` that all releases read.
+  struct shard_details {
+    std::uint32_t shard = 0;
+    std::string waits_for = {};
+    bool needs_recover = false;
+    std::map<store_id, std::uint64_t> lag = {};
+
+    friend bool operator==(const shard_details&, const shard_details&) = default;
+  };
+  /// The first value of a gossip record. Earlier releases ignore the values behind it.
   struct record {
     std::uint64_t lost_at = 0;  // the last recovery of the type that the writer has seen
     std::string store_problem = {};
     shard_bits waiting = {};
     shard_bits needs_recover = {};
-    std::vector<shard_report> details = {};
+    std::vector<shard_details> details = {};
 
     friend bool operator==(const record&, const record&) = default;
   };
+  struct publication {
+    record first = {};
+    std::map<std::uint32_t, forget_advice> advice = {};  // the second value, by shard
+
+    friend bool operator==(const publication&, const publication&) = default;
+  };
 
  private:
-  [[nodiscard]] const record* find(const std::string& type, member_id writer) const;
+  [[nodiscard]] std::string text_of_advice(const forget_advice& advice) const;
+  [[nodiscard]] const publication* find(const std::string& type, member_id writer) const;
   /// The absent files whose nodes run, and may be about to open them.
   [[nodiscard]] std::set<store_id> expected_files(const std::string& name,
                                                   const replicated_type& type) const;
 
   service_host& host_;
   const member_answers* answers_;
-  std::map<std::string, record> own_;
-  std::map<std::tuple<std::string, member_id>, record, std::less<>> others_;  // by type and writer
+  std::function<net::link_problems()> link_problems_;
+  std::map<std::string, publication> own_;
+  // By type and writer.
+  std::map<std::tuple<std::string, member_id>, publication, std::less<>> others_;
 };
 
 }  // namespace casty::cluster

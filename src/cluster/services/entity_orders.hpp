@@ -8,6 +8,7 @@
 
 #include "casty/cluster/detail/shard_directory.hpp"
 #include "casty/persistence/journal.hpp"
+#include "persistence/messages/entity_task.hpp"
 #include "persistence/messages/order_reports.hpp"
 #include "persistence/messages/work_listing.hpp"
 
@@ -17,8 +18,7 @@ namespace casty::cluster {
 struct work_order {
   std::string type;
   std::string id;
-  std::string action;
-  std::string item;
+  casty::detail::operator_task task;
   std::function<void(const journal_status& status, const casty::detail::work_listing& listing)>
       done;
 };

@@ -68,6 +68,7 @@ class node_copies final : public copy_directory, public cluster_service {
   /// only other members replicate.
   [[nodiscard]] std::string obstacle_of(const std::string& type);
   [[nodiscard]] const copy_reports& reports() const noexcept { return reports_; }
+  [[nodiscard]] copy_reports& reports() noexcept { return reports_; }
   /// Null unless this node has a store of the type.
   [[nodiscard]] copy_observer* keeper_of_store(const std::string& type) const;
 

@@ -182,6 +182,14 @@ feature_permission node_shards::permission_for(feature wanted) {
   return {wanted.is_stored ? waits : allowed};
 }
 
+bool node_shards::all_members_know(feature used) {
+  const std::lock_guard lock(mutex_);
+  return !host_.is_client() && std::ranges::all_of(addresses_, [&](const auto& member) {
+    const auto published = levels_.find(member.first);
+    return published != levels_.end() && published->second.level >= used.level;
+  });
+}
+
 void node_shards::note_obstacle(const std::string& obstacle) {
   forgetting_obstacle_ = transport_.after(duration::seconds(2), [this] {
     const std::lock_guard lock(mutex_);

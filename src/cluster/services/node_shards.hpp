@@ -100,6 +100,8 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   }
   /// Changes nothing. A member counts when its record has arrived.
   [[nodiscard]] feature_permission permission_for(feature wanted);
+  /// False while the record of a member has not arrived, and in a client, which gets no records.
+  [[nodiscard]] bool all_members_know(feature used);
   /// Returns `has_level_of`. If that is false, it proposes the level as soon as all members allow
   /// it, and logs a member that does not. The caller repeats the call.
   bool require_level(feature used);
@@ -133,6 +135,14 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
 
   /// @param failure  Of the log store; empty if it works. Errors of asks name it after a lapse.
   void store_changed(const std::string& failure);
+  /// See `shard_observer::node_terminates`. From any thread.
+  void node_terminates() {
+    transport_.post([this] {
+      for (const auto& [name, type] : types_) {
+        type.observer->node_terminates();
+      }
+    });
+  }
   /// See `shard_observer::flush`.
   void flush(const std::shared_ptr<void>& hold);
   /// See `clustered_actor_system::started`.

@@ -27,6 +27,7 @@ inline constexpr feature member_answers{7, false};
 inline constexpr feature relayed_commands{7, false};
 inline constexpr feature callers_keys{8, true};
 inline constexpr feature paused_imports{9, false};
+inline constexpr feature tasks_with_schemas{10, false};  // `shard_call::task`
 
 }  // namespace features
 

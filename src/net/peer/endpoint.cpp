@@ -195,6 +195,11 @@ std::uint16_t endpoint::version_of(const std::string& address, lane lane) const 
   return found == channels_.end() ? 0 : found->second->version();
 }
 
+std::uint16_t endpoint::inbound_version(const std::string& address, lane lane) const noexcept {
+  const connection* const inbound = idle_inbound(address, lane);
+  return inbound == nullptr || !inbound->peer() ? 0 : inbound->peer()->version;
+}
+
 nonce endpoint::new_nonce() {
   nonce made = {};
   for (std::size_t at = 0; at < made.size(); at += sizeof(std::uint64_t)) {

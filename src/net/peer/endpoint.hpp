@@ -200,6 +200,8 @@ class endpoint {
   [[nodiscard]] std::uint64_t session_to(const std::string& address, lane lane) const noexcept;
   /// The version of the protocol for messages to `address`; 0 if it is not known yet.
   [[nodiscard]] std::uint16_t version_of(const std::string& address, lane lane) const noexcept;
+  /// The same for `send_best_effort` to a client.
+  [[nodiscard]] std::uint16_t inbound_version(const std::string& address, lane lane) const noexcept;
 
   // For channels and connections.
   [[nodiscard]] transport& used_transport() noexcept { return transport_; }

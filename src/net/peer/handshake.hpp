@@ -33,7 +33,7 @@ namespace casty::net {
 /// `version_max` for each addition, and send the addition only to peers with that version: see
 /// docs/decisions/0057-levels-and-earlier-releases.md.
 inline constexpr std::uint16_t version_min = 4;
-inline constexpr std::uint16_t version_max = 7;
+inline constexpr std::uint16_t version_max = 8;
 /// The first version with clients.
 inline constexpr std::uint16_t client_version = 6;
 

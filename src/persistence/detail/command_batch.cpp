@@ -12,9 +12,7 @@
 #include "casty/persistence/detail/spare_records.hpp"
 #include "core/check.hpp"
 #include "core/error_detail.hpp"
-#include "core/unapplied.hpp"
 #include "persistence/current_failure.hpp"
-#include "persistence/detail/number_refusal.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/messaging/limited_log.hpp"
@@ -187,22 +185,23 @@ class command_batch::handler_call {
     made_->has_failed = true;
     publish_draft(nullptr);
     journal_status failure;
+    failure_facts facts;
     try {
       throw;
     } catch (const command_refused& refused) {
-      failure = {encode_command_failure(refused.code()), std::string(detail_of(refused))};
+      // The sender would retry a conflict, although the handler has asked for the impossible.
+      failure = {refused.code() == errc::conflict ? errc::handler_failed : refused.code(),
+                 std::string(detail_of(refused))};
       // Without an id, the `reply_to` may come from another entity, which has stored events.
-      if (refused.code() == errc::full && request_.has_id()) {
-        failure.detail += unapplied_mark(errc::full);
-      }
+      facts.is_unapplied = refused.code() == errc::full && request_.has_id();
     } catch (...) {
       failure = {errc::handler_failed, current_failure().detail};
     }
     cell* const actor = state_->log().actor();
     const reason_scope explained(failure.detail);
-    deferred_replies(actor).refuse(failure.failure);
+    deferred_replies(actor).refuse(failure.failure, request_.ask(), facts);
     if (const ask_state* const asked = handler.ask_of ? handler.ask_of(message) : nullptr) {
-      fail_with_reason(asked, failure.failure, failure.detail);
+      fail_ask(asked, failure.failure, facts, failure.detail);
     }
     ++actor->rare->failures;
     hosted_meter& meter = *state_->entity().instance()->kind->meter;

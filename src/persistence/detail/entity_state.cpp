@@ -230,7 +230,7 @@ void entity_state::add_watcher(const actor_ref<entity_changed>& watcher) {
 }
 
 std::shared_ptr<const void>* entity_state::shared_reply(const shared_read& read) {
-  if (watchers_ == nullptr || !is_from_watcher(current_request(log_.actor()))) {
+  if (watchers_ == nullptr || !current_request(log_.actor()).is_from_watcher) {
     return nullptr;
   }
   const duration now = system_of(log_.actor())->now();
@@ -389,7 +389,8 @@ task<bool> entity_state::delete_erased() {
   const bool is_short = (begins ? range.size() : last) <= deletion_range::batch_max;
   if (!is_short && range.size() != 0 && waker.shard() != nullptr) {
     log_.delete_erased(last);
-    waker.delay_erasure(std::string(erasure_task::records_left) + std::to_string(range.size()));
+    waker.delay_erasure("its history is long; records left: " + std::to_string(range.size()),
+                        range.size());
     co_return false;
   }
   while (!log_.is_frozen()) {

@@ -6,8 +6,6 @@
 #include <string_view>
 #include <utility>
 
-#include "core/unapplied.hpp"
-#include "persistence/detail/key_expiry.hpp"
 #include "persistence/log/storage_waits.hpp"
 #include "persistence/storage_host.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
@@ -72,9 +70,9 @@ request_records::reply reply_of_key(const key_entry& known) {
 }
 
 void refuse_key(const request_scope& request, const void* message, errc failure,
-                std::string_view reason) {
+                std::string_view reason, failure_facts facts = {}) {
   if (const ask_state* const ask = request.operations().ask_of(message)) {
-    fail_with_reason(ask, failure, reason);
+    fail_ask(ask, failure, facts, reason);
   }
 }
 
@@ -127,13 +125,14 @@ bool key_records::settle(const request_scope& request, const void* message, key_
     }
     const wall_ms expiry =
         table_.oldest_time(budget).value_or(now) + whole_ms(limits.keep_keys_for);
+    const auto seconds =
+        static_cast<std::uint32_t>(std::clamp<wall_ms>((expiry - now) / 1000, 0, INT32_MAX));
     refuse_key(request, message, errc::full,
                "the entity has " + std::to_string(used.keys) +
                    (budget == key_budget::reads ? " keys of reads with " : " keys with ") +
                    std::to_string(charged_bytes(used)) +
-                   " bytes; the limits are keys_max and 64 MiB" +
-                   text_of_key_expiry(std::max<wall_ms>(expiry - now, 0) / 1000) +
-                   std::string(unapplied_mark(errc::full)));
+                   " bytes; the limits are keys_max and 64 MiB",
+               {failure_cause::key_limit, true, seconds});
     return true;
   }
   const key_kind& known = found->kind;

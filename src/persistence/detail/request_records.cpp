@@ -8,7 +8,7 @@
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/wire/codec.hpp"
 #include "persistence/detail/applied_requests.hpp"
-#include "persistence/detail/number_refusal.hpp"
+#include "runtime/messaging/failure_reasons.hpp"
 
 namespace casty::detail {
 
@@ -74,6 +74,17 @@ request_records::sender& request_records::update(const request_id& latest) {
   return known;
 }
 
+namespace {
+
+// The sender reads only the cause, and its caller never gets this code.
+void refuse_number(const request_scope& request, const void* message, failure_cause cause) {
+  if (const ask_state* const ask = request.operations().ask_of(message)) {
+    fail_ask(ask, errc::conflict, {cause}, {});
+  }
+}
+
+}  // namespace
+
 bool request_records::settle(const request_scope& request, const void* message,
                              const fencing_token& token, const epoch_floors& floors) {
   const request_id& id = request.id();
@@ -87,9 +98,8 @@ bool request_records::settle(const request_scope& request, const void* message,
     const bool may_be_applied =
         id.number >= floors.first << request_number_shift ||
         (recorded != senders_.end() && recorded->second.replies.contains(id.number));
-    const number_refusal refusal =
-        may_be_applied ? number_refusal::this_attempt : number_refusal::all_attempts;
-    request.operations().fail(message, encode_refusal(refusal));
+    refuse_number(request, message,
+                  may_be_applied ? failure_cause::stale_attempt : failure_cause::stale_request);
     return true;
   }
   if (!senders_.contains(id.sender)) {
@@ -101,7 +111,7 @@ bool request_records::settle(const request_scope& request, const void* message,
     return false;
   }
   if (applied == known.replies.end()) {
-    request.operations().fail(message, encode_refusal(number_refusal::this_attempt));
+    refuse_number(request, message, failure_cause::stale_attempt);
   } else {
     request.reply_again(message, applied->second);
   }

@@ -152,14 +152,15 @@ std::string last_failure_of_call(hosted_meter& type, const std::string& item) {
 void note_ended_call(system_services& system, const std::string& entity, const work_item& call) {
   stuck_reasons& kept = system.measures.stuck_work;
   kept.note({entity, last_unanswered_reason}, call.reason);
-  kept.note({entity, last_unanswered_call},
-            call.name + ' ' + std::to_string(call.time) + ' ' + call.message);
+  kept.note({entity, last_unanswered_call}, call.name + ' ' + std::to_string(call.time) + ' ' +
+                                                (call.is_dropped ? "1 " : "0 ") + call.message);
 }
 
 void note_dropped_call(system_services& system, const std::string& entity, work_item dropped) {
   if (dropped.name.starts_with(item_of_reminder(call_prefix))) {
     dropped.time = whole_ms(system.shared_wall_time());
-    dropped.reason = "dropped by an operator";  // the program `casty` recognizes this text
+    dropped.reason = "dropped by an operator";
+    dropped.is_dropped = true;
     note_ended_call(system, entity, dropped);
   }
 }
@@ -169,7 +170,8 @@ void add_last_unanswered_call(const system_services& system, const std::string& 
   const stuck_reasons& kept = system.measures.stuck_work;
   work_item ended{.state = "ended", .reason = kept.find({entity, last_unanswered_reason})};
   std::istringstream words(kept.find({entity, last_unanswered_call}));
-  if (std::getline(words >> ended.name >> ended.time >> std::ws, ended.message)) {
+  words >> ended.name >> ended.time >> ended.is_dropped >> std::ws;
+  if (std::getline(words, ended.message)) {
     listing.items.push_back(std::move(ended));
   }
 }

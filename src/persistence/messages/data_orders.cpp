@@ -24,12 +24,13 @@ bool has_no_data(entity_state& state) {
 void end_sending(entity_state& state, const open_task& posted, const send_report& report) {
   constexpr std::size_t name_bytes_max = 200;
   const auto& order = std::get<operator_task>(posted.content);
-  state.messages().write_log(log_level::warning, "an operator has sent a message",
-                             {{"entity", state.log().id()},
-                              {"message", std::string_view(order.item).substr(0, name_bytes_max)},
-                              {"origin", order.origin},
-                              {"outcome", report.outcome}});
-  posted.reply_to.tell({.reason = store_message(report).bytes});
+  state.messages().write_log(
+      log_level::warning, "an operator has sent a message",
+      {{"entity", state.log().id()},
+       {"message", std::string_view(order.message_name).substr(0, name_bytes_max)},
+       {"origin", posted.origin},
+       {"outcome", report.outcome}});
+  posted.reply_to.tell({.report = store_message(report)});
 }
 
 // Null if the message was refused.
@@ -42,9 +43,9 @@ std::unique_ptr<json_command> accept_sent_message(entity_state& state, const ope
                   "only a hosted type has the names of its fields, and this type uses "
                   "behaviors::event_sourced; send the message from a program");
     }
-    auto command = std::make_unique<json_command>(*instance->kind->code, order.item);
-    command->decode(order.json, posted.readers, order.reply);
-    reject_if(order.action != "create" && has_no_data(state),
+    auto command = std::make_unique<json_command>(*instance->kind->code, order.message_name);
+    command->decode(order.json, posted.readers, posted.message_reply);
+    reject_if(order.action != operator_action::create && has_no_data(state),
               "the entity has never stored anything, or is erased; check its id, or add --create");
     return command;
   } catch (...) {
@@ -90,7 +91,7 @@ task<void> report_state(entity_state& state, const open_task& posted) {
       const stored_value saved = codec->save(state.entity().state());
       report.state = stored_message_of(saved.type.label(), saved.bytes);
     }
-    reply.reason = store_message(report).bytes;
+    reply.report = store_message(report);
   } catch (...) {
     reply = {errc::corrupt, "its state cannot be encoded: " + current_failure().detail};
   }

@@ -1,23 +1,23 @@
 /// @file
 /// `entity_task`: the work that casty itself sends to an entity, besides the user's commands.
 ///
-/// These structs exist only in memory. sharding/wake/task_codec.hpp has their form between nodes.
+/// Nodes exchange the structs that have a `stored_name`, so these gain fields only at their ends.
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <string>
-#include <string_view>
 #include <variant>
 #include <vector>
 
 #include "persistence/messages/message_format.hpp"
-#include "persistence/messages/reply_capture.hpp"
+#include "wire/fixed_name.hpp"
 
 namespace casty::detail {
 
 /// One attempt to deliver a message from the outbox of another entity.
 struct delivery_task {
+  static constexpr fixed_name stored_name{"casty.task.delivery"};
+
   received_mark mark = {};
   stored_message message = {};
   wall_ms added_at = 0;  // to the outbox; 0: unknown, because release 0.4 does not send it
@@ -29,12 +29,9 @@ struct receipt_task {
 };
 
 struct erasure_task {
-  /// While a long history is being deleted, the reason of would_block is this text and a number.
-  /// The caller, which may be on another node, recognizes progress by it.
-  static constexpr std::string_view records_left = "its history is long; records left: ";
+  static constexpr fixed_name stored_name{"casty.task.erasure"};
 
-  std::uint64_t id = 0;     // random; an erasure with the same id only waits for the first
-  std::string origin = {};  // the address of the caller, which each shard actor looks up itself
+  std::uint64_t id = 0;  // random; an erasure with the same id only waits for the first
 };
 
 /// The entity fires its due reminders, and reports its next work to its wake list.
@@ -44,24 +41,31 @@ struct wake_up_task {
 
 /// Messages of one type from a topic.
 struct publication_task {
+  static constexpr fixed_name stored_name{"casty.task.publication"};
+
   std::string data_shard = {};  // the sender
   std::uint64_t epoch = 0;      // of the data shard
   stored_message label = {};    // the type of all values; its bytes are not used
   std::vector<std::string> values = {};
 };
 
+/// Nodes exchange these numbers. An entity refuses one that it does not know.
+enum class operator_action : std::uint8_t { none, list, show, retry, drop, send, create, state };
+
 /// An order of `casty entity`: see work_orders.hpp and data_orders.hpp.
 struct operator_task {
-  [[nodiscard]] bool sends_message() const noexcept {
-    return action == "send" || action == "create";
-  }
-  [[nodiscard]] bool reads_state() const noexcept { return action == "state"; }
+  static constexpr fixed_name stored_name{"casty.task.operator"};
 
-  std::string action = {};
-  std::string item = {};                      // or the name of the message
-  std::string json = {};                      // of the message
-  std::string origin = {};                    // as in `erasure_task`
-  std::shared_ptr<reply_capture> reply = {};  // of the message; the shard actor adds it
+  [[nodiscard]] bool sends_message() const noexcept {
+    return action == operator_action::send || action == operator_action::create;
+  }
+  [[nodiscard]] bool reads_state() const noexcept { return action == operator_action::state; }
+
+  operator_action action = operator_action::none;
+  std::string item = {};          // for retry and drop: the name of a `work_item`
+  bool shows_all = false;         // for show: see `entity_view`
+  std::string message_name = {};  // for send and create
+  std::string json = {};          // of that message
 };
 
 /// The `work_queue` of the entity may run a turn.
@@ -70,6 +74,8 @@ struct turn_task {};
 /// The outcome of a call to an outside service. The reply follows when the call is durably closed;
 /// its `has_existed` tells whether this task has closed it.
 struct outcome_task {
+  static constexpr fixed_name stored_name{"casty.task.outcome"};
+
   std::string reminder_key = {};  // of the reminder that stores the open call
   stored_message message = {};
 };
@@ -87,6 +93,8 @@ enum class attempt_step : std::uint8_t {
 
 /// A runner tells the entity about an attempt of its call.
 struct attempt_task {
+  static constexpr fixed_name stored_name{"casty.task.attempt"};
+
   std::string reminder_key = {};
   attempt_step step = attempt_step::begins;
   std::uint64_t process = 0;  // of the runner: see `wake_host::process`

@@ -68,7 +68,13 @@ class entity_waker {
   /// The entity has no state any more, and may stop.
   virtual void erased() const {}
   /// The deletion of erased data waits for this reason. Empty: it does not wait.
-  void delay_erasure(std::string reason) noexcept { erasure_obstacle_ = std::move(reason); }
+  ///
+  /// @param records_left  Of a long history, which the shard deletes.
+  void delay_erasure(std::string reason, std::uint64_t records_left = 0) noexcept {
+    erasure_obstacle_ = std::move(reason);
+    erased_records_left_ = records_left;
+  }
+  [[nodiscard]] std::uint64_t erased_records_left() const noexcept { return erased_records_left_; }
   [[nodiscard]] const std::string& erasure_obstacle() const noexcept { return erasure_obstacle_; }
 
  protected:
@@ -82,6 +88,7 @@ class entity_waker {
   const entity_log* log_;
   message_records* records_;
   std::string erasure_obstacle_;
+  std::uint64_t erased_records_left_ = 0;
 };
 
 }  // namespace casty::detail

@@ -1,17 +1,19 @@
 /// @file
 /// The replies of an entity to `casty entity --send` and `casty dump --states`. Nodes exchange
-/// them in `call_result::reason`, so new fields come last.
+/// them in `call_result::report`, so new fields come last.
 #pragma once
 
 #include <cstdint>
-#include <span>
 #include <string>
 
 #include "casty/persistence/detail/stored_message.hpp"
+#include "wire/fixed_name.hpp"
 
 namespace casty::detail {
 
 struct send_report {
+  static constexpr fixed_name stored_name{"casty.report.send"};
+
   /// "done", "rejected" or "failed" by the handler, "refused" before it, or "unknown" if the
   /// message may have been applied.
   std::string outcome = {};
@@ -21,16 +23,19 @@ struct send_report {
 };
 
 struct state_report {
+  static constexpr fixed_name stored_name{"casty.report.state"};
+
   std::uint64_t sequence = 0;  // 0: the entity is erased
   stored_message state = {};   // without a name if it is not serializable
 };
 
-/// @throws  `casty::error` with corrupt.
+/// Skips the fields that a later release has added.
+///
+/// @throws  `casty::error` with corrupt or schema_mismatch.
 template <class Report>
 [[nodiscard]] Report report_in(const call_result& reply) {
-  return wire::detail::decode_with<Report>(std::as_bytes(std::span(reply.reason)),
-                                           wire::missing_fields::defaulted,
-                                           wire::detail::origin::storage);
+  bool has_skipped = false;
+  return wire::decode_stored<Report>(reply.report.label(), reply.report.view(), &has_skipped);
 }
 
 }  // namespace casty::detail

@@ -43,7 +43,7 @@ task<void> take_erasure(entity_state& state, command_batch& batch, const open_ta
     }
     messages.accept(draft);
     co_await batch.write_messages();
-    messages.log_erasure(erasure.origin);
+    messages.log_erasure(posted.origin);
   }
   co_await batch.finish_erasure();
   if (records.erased_at() == 0) {
@@ -54,7 +54,9 @@ task<void> take_erasure(entity_state& state, command_batch& batch, const open_ta
         {errc::would_block, "its outbox has a message for '" + open.id + "' of " + open.type});
   } else {
     const std::string& obstacle = messages.waker().erasure_obstacle();
-    posted.reply_to.tell({errc::would_block, obstacle.empty() ? "an export is running" : obstacle});
+    posted.reply_to.tell({.failure = errc::would_block,
+                          .reason = obstacle.empty() ? "an export is running" : obstacle,
+                          .records_left = messages.waker().erased_records_left()});
   }
 }
 

@@ -9,6 +9,7 @@
 
 #include "persistence/messages/entity_task.hpp"
 #include "persistence/messages/message_format.hpp"
+#include "persistence/messages/reply_capture.hpp"
 #include "wire/fixed_name.hpp"
 
 namespace casty::detail {
@@ -50,6 +51,9 @@ struct open_task {
   message_readers readers = {};  // the shard actor adds them
   casty::reply_to<call_result> reply_to = ignored;
   casty::reply_to<entity_work> report_to = ignored;  // of a wake-up
+  // The shard actor adds these, too, so that no other node can choose them.
+  std::string origin = {};                            // the address of the caller, for the log
+  std::shared_ptr<reply_capture> message_reply = {};  // to the message of an operator
 
   template <class... Kinds>
   [[nodiscard]] bool is() const noexcept {

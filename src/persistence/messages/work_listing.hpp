@@ -4,21 +4,24 @@
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "persistence/messages/message_format.hpp"
 
 namespace casty::detail {
 
-/// Nodes exchange it, like the next structs.
+/// Nodes exchange it, like the next structs, so new fields come last.
 struct shown_value {
+  static constexpr fixed_name stored_name{"casty.report.value"};
+
   stored_message value = {};  // only its name, if the reply has no room for it
   std::uint64_t bytes = 0;
   std::uint64_t sequence = 0;  // of an event
 };
 
 struct work_item {
+  static constexpr fixed_name stored_name{"casty.report.item"};
+
   /// "reminder:KEY", "call:KEY", "delivery:INDEX" in the outbox, or "incoming:SENDER" for a held
   /// delivery.
   std::string name = {};
@@ -29,9 +32,11 @@ struct work_item {
   std::string receiver = {};  // of a delivery
   std::string reason = {};    // of its last failure, if known; for "drop", the consequence
   shown_value content = {};   // only for "show"
+  bool is_dropped = false;    // an operator has ended this call
 };
 
 struct work_listing {
+  static constexpr fixed_name stored_name{"casty.report.work"};
   static constexpr std::size_t items_of_a_kind_max = 1000;
 
   std::vector<work_item> items = {};
@@ -45,25 +50,6 @@ struct work_listing {
   std::vector<shown_value> events = {};  // the last ones of the user
   /// For each event, as by `seconds_of`. An owner with release 0.5 sends none.
   std::vector<std::int64_t> event_times = {};
-};
-
-/// The item of a "show" whose sender can decode `event_times`.
-inline constexpr std::string_view show_with_times = "times";
-
-/// The fields of `work_listing` that release 0.5 can decode. It refuses any further one.
-struct untimed_listing {
-  std::vector<work_item> items;
-  std::uint64_t left_out;
-  std::string entity;
-  std::uint64_t records;
-  bool is_blank;
-  shown_value state;
-  std::vector<shown_value> events;
-
-  [[nodiscard]] static untimed_listing of(const work_listing& whole) {
-    return {whole.items,    whole.left_out, whole.entity, whole.records,
-            whole.is_blank, whole.state,    whole.events};
-  }
 };
 
 }  // namespace casty::detail

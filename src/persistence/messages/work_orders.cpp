@@ -172,16 +172,12 @@ std::optional<found_item> list_items(const message_records& records, const std::
   return named;
 }
 
-call_result result_with(const work_listing& listing) {
-  return {.reason = listing.event_times.empty() ? store_message(untimed_listing::of(listing)).bytes
-                                                : store_message(listing).bytes};
-}
-
 }  // namespace
 
 task<void> carry_out_order(entity_state& state, command_batch& batch, const open_task& posted) {
   const auto& order = std::get<operator_task>(posted.content);
-  constexpr std::array<std::string_view, 4> actions{"list", "show", "retry", "drop"};
+  constexpr std::array actions{operator_action::list, operator_action::show, operator_action::retry,
+                               operator_action::drop};
   if (std::ranges::count(actions, order.action) == 0) {
     posted.reply_to.tell({errc::bad_argument, "the owner of the entity lacks this order"});
     co_return;
@@ -189,20 +185,17 @@ task<void> carry_out_order(entity_state& state, command_batch& batch, const open
   entity_messages& messages = state.messages();
   work_listing listing;
   std::optional<entity_view> view;
-  if (order.action == "show") {
-    auto reading = view.emplace(order.item == "all").add_state_and_events(state, listing);
+  if (order.action == operator_action::show) {
+    auto reading = view.emplace(order.shows_all).add_state_and_events(state, listing);
     co_await reading;
-    if (order.item != show_with_times) {
-      listing.event_times.clear();
-    }
   }
   std::optional<found_item> named = list_items(messages.records(), order.item, view, listing);
-  if (order.action == "list" || view) {
+  if (order.action == operator_action::list || view) {
     add_reasons(listing, state);
     if (view && !messages.is_blank()) {
       add_last_unanswered_call(*system_of(state.log().actor()), state.log().id(), listing);
     }
-    posted.reply_to.tell(result_with(listing));
+    posted.reply_to.tell({.report = store_message(listing)});
     co_return;
   }
   if (!named) {
@@ -211,7 +204,7 @@ task<void> carry_out_order(entity_state& state, command_batch& batch, const open
          "the entity has no such item; give it as --work lists it, such as reminder:KEY"});
     co_return;
   }
-  const bool drops = order.action == "drop";
+  const bool drops = order.action == operator_action::drop;
   const delivery_number sent = named->delivery ? named->delivery->number : delivery_number();
   if (drops && named->reminder != nullptr && named->reminder->key.starts_with(call_prefix)) {
     named->shown.reason = stage_drop_of_call(state, *named);
@@ -230,7 +223,7 @@ task<void> carry_out_order(entity_state& state, command_batch& batch, const open
                       {"item", named->shown.name},
                       {"message", named->shown.message}});
   listing = {{std::move(named->shown)}};
-  posted.reply_to.tell(result_with(listing));
+  posted.reply_to.tell({.report = store_message(listing)});
 }
 
 }  // namespace casty::detail

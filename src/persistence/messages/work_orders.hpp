@@ -7,9 +7,8 @@
 
 namespace casty::detail {
 
-/// The action of the `operator_task` is "list", "show", "retry" or "drop", and its item is the name
-/// of a `work_item`. "show" may have "all" instead: see `entity_view`. The `reason` of its reply is
-/// an encoded `work_listing`: of all items, or of the changed one.
+/// The action of the `operator_task` is list, show, retry or drop. The `report` of its reply is a
+/// `work_listing`: of all items, or of the changed one.
 ///
 /// The entity is current, and its batch is closed.
 [[nodiscard]] task<void> carry_out_order(entity_state& state, command_batch& batch,

@@ -140,7 +140,8 @@ bool may_continue_restart(worker& worker, cell* actor) noexcept {
   if (!extend_foreign_delay(worker, actor)) {
     log_foreign_delay(worker, actor,
                       "the actor stops instead of restarting, because another library has not "
-                      "resumed its coroutine; give the operation a timeout");
+                      "resumed its coroutine; if the awaitable is the program's own, specialize "
+                      "casty::cancels_on_destruction; otherwise give the operation a timeout");
     actor->rare->foreign->delayed_since.reset();
     actor->flags |= stop_requested;
   }
@@ -156,7 +157,8 @@ bool may_continue_stop(worker& worker, cell* actor) noexcept {
   }
   log_foreign_delay(worker, actor,
                     "the actor stops and leaks memory, because another library has not resumed its "
-                    "coroutine; cancel the operation in post_stop");
+                    "coroutine; if the awaitable is the program's own, specialize "
+                    "casty::cancels_on_destruction; otherwise cancel the operation in post_stop");
   leak_actor(worker, actor);
   return true;
 }

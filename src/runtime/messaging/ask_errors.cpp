@@ -39,15 +39,40 @@ std::string text_of_timeout(std::uint16_t packed) {
   return text.data();
 }
 
+// `ask_failure::facts` has the cause, and this bit.
+constexpr unsigned unapplied_bit = 0x80;
+
+// The end of a reason, which states the facts to the user.
+std::string text_of_facts(errc code, const failure_facts& facts) {
+  std::string text;
+  if (facts.cause == failure_cause::key_limit) {
+    text = "; see keep_keys_for, by which none of these keys expires within the next " +
+           std::to_string(facts.retry_after_seconds) + " s";
+  }
+  if (facts.is_unapplied) {
+    text += code == errc::mailbox_full  ? " has not reached its handler"
+            : code == errc::unavailable ? "; the request was not sent"
+                                        : "; the request was not applied";
+  }
+  return text;
+}
+
+std::string whole_reason_of(const ask_state* block, errc code) {
+  const std::string reason = reason_of_ask(block, code);
+  return reason.empty() ? reason : reason + text_of_facts(code, facts_of_ask(block, code));
+}
+
 // The descriptions of the last requests that have failed. An `ask_failure` has only a number for
 // them.
 class failed_requests {
  public:
-  [[nodiscard]] std::uint32_t add(std::string_view text) noexcept {
+  [[nodiscard]] std::uint32_t add(std::string_view text,
+                                  std::uint32_t retry_after_seconds = 0) noexcept {
     const std::lock_guard lock(mutex_);
     last_ = std::max(last_ + 1, 1U);
     entry& oldest = entries_[last_ % entries_.size()];
     oldest.number = last_;
+    oldest.retry_after_seconds = retry_after_seconds;
     oldest.text[text.copy(oldest.text, sizeof(oldest.text) - 1)] = '\0';
     return last_;
   }
@@ -57,11 +82,18 @@ class failed_requests {
     const entry& found = entries_[number % entries_.size()];
     return found.number == number ? found.text : "";
   }
+  /// 0 in that case.
+  [[nodiscard]] std::uint32_t retry_after_seconds(std::uint32_t number) {
+    const std::lock_guard lock(mutex_);
+    const entry& found = entries_[number % entries_.size()];
+    return found.number == number ? found.retry_after_seconds : 0;
+  }
   [[nodiscard]] std::mutex& mutex() noexcept { return mutex_; }
 
  private:
   struct entry {
     std::uint32_t number = 0;
+    std::uint32_t retry_after_seconds = 0;
     char text[sizeof(error)] = {};
   };
 
@@ -153,14 +185,15 @@ void describe_entity(const ask_state* block, ask_failure& failure) noexcept {
   const auto size = static_cast<unsigned char>(stored[0]);
   try {
     const std::optional<receiver_text> entities = receivers().find(failure);
-    const std::string reason = reason_of_ask(block, failure.code);
+    const std::string reason = whole_reason_of(block, failure.code);
     if (entities || !reason.empty()) {  // a type that is not open has no place
       std::string text = " to entity '";
       append_printable(text, {stored + 1, std::min<std::size_t>(size, entity_id_text_bytes - 1)});
       text += size == entity_id_text_bytes ? "...'" : "'";
       text += entities ? " of " + entities->place : "";
       failure.generation =
-          last_failed_requests.add(text + '\n' + (reason.empty() ? entities->obstacle : reason));
+          last_failed_requests.add(text + '\n' + (reason.empty() ? entities->obstacle : reason),
+                                   facts_of_ask(block, failure.code).retry_after_seconds);
       failure.receiver = nullptr;
     }
   } catch (const std::bad_alloc&) {  // the text names the shard actor
@@ -169,7 +202,7 @@ void describe_entity(const ask_state* block, ask_failure& failure) noexcept {
 
 // The same for an ask to a singleton or a plain actor, if its failure has a reason.
 void describe_reason(const ask_state* block, ask_failure& failure) noexcept try {
-  if (const std::string reason = reason_of_ask(block, failure.code); !reason.empty()) {
+  if (const std::string reason = whole_reason_of(block, failure.code); !reason.empty()) {
     const std::optional<receiver_text> singleton = receivers().find(failure);
     const std::string place =
         singleton ? singleton->place : path_text_of({failure.receiver, failure.generation, 0});
@@ -236,6 +269,15 @@ std::string text_of(const ask_failure& failure) {
   std::string shown;
   append_printable(shown, text);
   return reason.empty() ? shown : shown + ": " + reason;
+}
+
+failure_facts facts_in(const ask_failure& failure) {
+  failure_facts facts{static_cast<failure_cause>(failure.facts & ~unapplied_bit),
+                      (failure.facts & unapplied_bit) != 0};
+  if (facts.cause == failure_cause::key_limit && failure.receiver == nullptr) {
+    facts.retry_after_seconds = last_failed_requests.retry_after_seconds(failure.generation);
+  }
+  return facts;
 }
 
 // For the findings of an observer. A description takes locks, so a flood of failures is sampled.
@@ -388,6 +430,9 @@ ask_failure failure_of(const ask_state* block, errc code) noexcept {
     return failure;
   }
   if (code != errc{} && !failure.operations->request.empty()) {
+    const failure_facts facts = facts_of_ask(block, code);
+    failure.facts = static_cast<std::uint8_t>(static_cast<unsigned>(facts.cause) |
+                                              (facts.is_unapplied ? unapplied_bit : 0));
     use_system_of(*block->home, [code](system_services& system) {
       auto& counts = system.measures.ask_failures;
       counts[static_cast<std::size_t>(code) % counts.size()].fetch_add(1,
@@ -433,7 +478,7 @@ error error_of(const ask_failure& failure) {
                  "an actor awaits its own reply, but handles no message while it waits; use "
                  "pipe_to_self");
   }
-  return error(failure.code, text_of(failure));
+  return error_access::make(failure.code, facts_in(failure), text_of(failure));
 }
 
 void throw_error(const ask_failure& failure) { throw error_of(failure); }

@@ -1,10 +1,8 @@
 #include "runtime/messaging/dead_letters.hpp"
 
-#include <new>
 #include <string>
 #include <utility>
 
-#include "core/unapplied.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
@@ -40,12 +38,6 @@ errc error_for(dead_letter_reason reason) noexcept {
     default:
       return errc::no_reply;
   }
-}
-
-std::string reason_of_overflow(std::string_view request) noexcept try {
-  return with_unapplied_mark(errc::mailbox_full, request);
-} catch (const std::bad_alloc&) {
-  return {};
 }
 
 // The actor whose turn has sent the message to another one. It does not receive the dead letter: if
@@ -149,8 +141,6 @@ errc drop_error() noexcept { return current_drop_error; }
 
 void to_dead_letters(system_services* system, envelope* message,
                      dead_letter_reason reason) noexcept {
-  const bool is_entity_ask =
-      message->kind != envelope_kind::reply && (message->flags & envelope::of_ask) != 0;
   if (message->kind != envelope_kind::reply && (message->flags & carrier_flag) != 0) {
     message = unwrap_lost_ask(message, reason);
   }
@@ -174,9 +164,6 @@ void to_dead_letters(system_services* system, envelope* message,
     drop_piped_reply(ask_of(message));
   } else if (reason == dead_letter_reason::start_failed && reason_scope::current().empty()) {
     const reason_scope explained(start_failure_of({message->actor, message->generation, 0}));
-    discard(message);
-  } else if (reason == dead_letter_reason::overflow && is_entity_ask) {
-    const reason_scope explained(reason_of_overflow(name));
     discard(message);
   } else {
     discard(message);

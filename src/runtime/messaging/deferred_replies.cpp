@@ -45,13 +45,13 @@ void deferred_replies::release() noexcept {
   }
 }
 
-void deferred_replies::refuse(errc failure) noexcept {
+void deferred_replies::refuse(errc failure, const ask_state* own, failure_facts facts) noexcept {
   stop_deferring();
   while (!actor_->rare->deferred_replies.empty()) {
     envelope* reply = actor_->rare->deferred_replies.pop();
     if (reply->kind == envelope_kind::reply) {
       destroy_reply(ask_of(reply));
-      attach_reason(ask_of(reply), failure);
+      attach_reason(ask_of(reply), failure, ask_of(reply) == own ? facts : failure_facts());
       send_reply(ask_of(reply), failure);
     } else if (!reply_gate::end_deferred(reply, false)) {
       worker& worker = *worker::current();

@@ -1,5 +1,6 @@
 #include "runtime/messaging/failure_reasons.hpp"
 
+#include <atomic>
 #include <cstddef>
 #include <cstring>
 #include <mutex>
@@ -15,9 +16,28 @@ namespace casty::detail {
 
 namespace {
 
-// A value of `ask_state::has_replier`: the key of a reason follows the `ask_state`.
-constexpr std::uint8_t replier_with_reason = 2;
-static_assert(sizeof(ask_state) + sizeof(std::uint64_t) <= reply_bytes<char>);
+// Follows the `ask_state` of a failed ask, if `has_replier` is `replier_with_note`.
+struct failure_note {
+  std::uint64_t reason_key = 0;  // 0: none
+  failure_facts facts = {};
+};
+constexpr std::uint8_t replier_with_note = 2;
+static_assert(sizeof(ask_state) + sizeof(failure_note) <= reply_bytes<char>);
+
+void write_failure_note(ask_state* block, const failure_note& note) noexcept {
+  std::memcpy(reinterpret_cast<char*>(block + 1), &note, sizeof(note));
+  __atomic_store_n(&block->has_replier, replier_with_note, __ATOMIC_RELEASE);
+}
+
+failure_note failure_note_in(const ask_state* block) noexcept {
+  failure_note note;
+  if (__atomic_load_n(&block->has_replier, __ATOMIC_ACQUIRE) == replier_with_note) {
+    std::memcpy(&note, reinterpret_cast<const char*>(block + 1), sizeof(note));
+  }
+  return note;
+}
+
+constinit std::atomic<bool> are_reasons_blank = false;
 
 // Without memory, an ask fails without a reason.
 class recent_reasons {
@@ -79,7 +99,7 @@ std::string_view reason_in(const std::exception_ptr& failure) noexcept {
 
 reason_scope::reason_scope(std::string_view reason) noexcept
     : outer_key_(std::exchange(current_reason_key, 0)) {
-  if (!reason.empty()) {
+  if (!reason.empty() && !are_reasons_blank.load(std::memory_order_relaxed)) {
     current_reason_key = std::hash<std::string_view>()(reason);
     reason_table().add(current_reason_key, reason);
   }
@@ -94,31 +114,35 @@ std::string reason_scope::current() noexcept {
   return current_reason_key == 0 ? std::string() : reason_table().find(current_reason_key);
 }
 
-void attach_reason(ask_state* block, errc failure) noexcept {
-  if (traits_of(failure).has_reason && current_reason_key != 0) {
-    std::memcpy(reinterpret_cast<char*>(block + 1), &current_reason_key, sizeof(std::uint64_t));
-    __atomic_store_n(&block->has_replier, replier_with_reason, __ATOMIC_RELEASE);
+blanked_reasons::blanked_reasons() noexcept { are_reasons_blank = true; }
+
+blanked_reasons::~blanked_reasons() { are_reasons_blank = false; }
+
+void attach_reason(ask_state* block, errc failure, failure_facts facts) noexcept {
+  if (current_reason_key != 0 || facts != failure_facts()) {
+    write_failure_note(block, {traits_of(failure).has_reason ? current_reason_key : 0, facts});
   }
 }
 
-void fail_with_reason(const ask_state* ask, errc failure, std::string_view reason) noexcept {
+void fail_ask(const ask_state* ask, errc failure, failure_facts facts,
+              std::string_view reason) noexcept {
   auto* const block = const_cast<ask_state*>(ask);
   add_reference(block);
   if (begin_reply(block, *block->head.operations)) {
     const reason_scope explained(reason);
-    attach_reason(block, failure);
+    attach_reason(block, failure, facts);
     finish_reply(block, failure);
   }
 }
 
+// A replier may still write its note while a future expires.
+failure_facts facts_of_ask(const ask_state* block, errc failure) noexcept {
+  return traits_of(failure).has_facts ? failure_note_in(block).facts : failure_facts();
+}
+
 std::string reason_of_ask(const ask_state* block, errc failure) noexcept {
-  if (!traits_of(failure).has_reason ||
-      __atomic_load_n(&block->has_replier, __ATOMIC_ACQUIRE) != replier_with_reason) {
-    return {};
-  }
-  std::uint64_t key = 0;
-  std::memcpy(&key, reinterpret_cast<const char*>(block + 1), sizeof(key));
-  return reason_table().find(key);
+  const std::uint64_t key = traits_of(failure).has_reason ? failure_note_in(block).reason_key : 0;
+  return key == 0 ? std::string() : reason_table().find(key);
 }
 
 void note_start_failure(const actor_handle& entity, const std::exception_ptr& failure) noexcept {

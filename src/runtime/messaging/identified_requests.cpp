@@ -167,6 +167,9 @@ envelope* unwrap_lost_ask(envelope* carrier, dead_letter_reason reason) noexcept
     fail_with_reason(carried.request.ask,
                      carried.queue->refusal_of_attempt(worker::current()->system.now()),
                      "its mailbox is full");
+  } else if (reason == dead_letter_reason::overflow && carried.request.ask != nullptr) {
+    fail_ask(carried.request.ask, errc::mailbox_full, {.is_unapplied = true},
+             carried.message->operations->name);
   }
   return take_carried(carrier);
 }

@@ -37,7 +37,8 @@ void post_identified_first(const identified_request& request, envelope* message)
 
 /// Returns the ask in a carrier that the entity has taken. Null if it is skipped, or has failed.
 [[nodiscard]] envelope* unwrap_ask(cell* entity, envelope* carrier);
-/// Returns the ask in a carrier that becomes a dead letter.
+/// Returns the ask in a carrier that becomes a dead letter. Only the carrier tells which `reply_to`
+/// of the message belongs to the refused ask, so only here can an overflow count as unapplied.
 [[nodiscard]] envelope* unwrap_lost_ask(envelope* carrier, dead_letter_reason reason) noexcept;
 /// Skips the late asks at the front of the mailbox, before the entity recovers. True if nothing
 /// else has wanted that start.
@@ -58,12 +59,6 @@ using repetition_test = bool (*)(envelope* message) noexcept;
 [[nodiscard]] envelope* unwrap_identified(cell* actor, envelope* queued);
 /// For a message that the actor handles later: adds the id of the current request to it.
 [[nodiscard]] envelope* with_current_id(const cell* actor, envelope* message);
-
-/// Marks the numbered request of a watcher. It has no `schema`, so it does not count as a key.
-inline constexpr request_key watcher_mark{.fields = 1};
-[[nodiscard]] inline bool is_from_watcher(const identified_request& request) noexcept {
-  return request.key.schema == 0 && request.key.fields == watcher_mark.fields;
-}
 
 /// In the `request_id` of a message from a topic, which is no request.
 inline constexpr std::uint64_t publication_sender = UINT64_MAX;

@@ -121,6 +121,7 @@ struct entity_meter {
   locked<std::optional<entity_trouble>> delayed_move;
   log_limit overload_log;
   log_limit overflow_log;
+  log_limit overtaking_log;
 
   // Sums over the wake lists: see `wake_figures`.
   std::atomic<std::int64_t> scheduled = 0;

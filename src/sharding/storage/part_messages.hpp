@@ -52,8 +52,8 @@ enum class part_operation : std::uint8_t {
   // About one part, from release 0.5 on. Replies with the `number` of a new marker for projections.
   add_marker = 16,
   // Replies with at most one record: the events of the request's name above its `number`. The
-  // reply's `number` is that of the last event. If the request has the second name "times", a host
-  // from release 0.6 on keeps the times of the events, and so may reply with several records.
+  // reply's `number` is that of the last event. With `with_times`, a host from release 0.6 on keeps
+  // the times of the events, and so may reply with several records.
   history = 17,
 };
 
@@ -62,6 +62,7 @@ struct part_values {
   std::uint64_t number = 0;
   std::vector<std::string> names = {};
   std::string records = {};  // see `record_packer`
+  bool with_times = false;
 };
 
 struct part_reply {

@@ -10,6 +10,7 @@
 #include "persistence/commit_times.hpp"
 #include "persistence/messages/message_format.hpp"
 #include "persistence/skipping_journal.hpp"
+#include "sharding/compat/history_times.hpp"
 #include "sharding/storage/journal_calls.hpp"
 #include "sharding/storage/shard_access.hpp"
 
@@ -63,8 +64,9 @@ task<part_values> part_operations::run(part_operation operation, part_values arg
     case part_operation::write:
       return write(std::move(arguments.records));
     case part_operation::history:
+      arguments = compat::history_from_older_reader(std::move(arguments));
       return history(arguments.names.empty() ? "" : arguments.names.front(), arguments.number,
-                     arguments.names.size() > 1);
+                     arguments.with_times);
     case part_operation::last_events:
       return last_events(std::move(arguments.names));
     case part_operation::snapshots:

@@ -50,7 +50,8 @@ class captured_reply final : public detail::reply_capture,
     const std::lock_guard lock(mutex_);
     bytes_ = std::string_view(reinterpret_cast<const char*>(reply.data()), reply.size());
   }
-  void fail(errc /*error*/) override {}  // the entity reports its own failures
+  // The entity reports its own failures.
+  void fail(errc /*error*/, detail::failure_facts /*facts*/) override {}
 
  private:
   detail::system_services* system_;

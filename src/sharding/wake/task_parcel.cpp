@@ -12,9 +12,10 @@
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/routing/mailbox_marker.hpp"
 #include "runtime/services/system_services.hpp"
+#include "sharding/compat/older_calls.hpp"
 #include "sharding/shard_runner.hpp"
 #include "sharding/wake/captured_reply.hpp"
-#include "sharding/wake/task_codec.hpp"
+#include "sharding/wake/sent_task.hpp"
 
 namespace casty::sharding {
 
@@ -97,12 +98,10 @@ class task_parcel final : public shard_parcel {
       task_->fail(errc::timeout);
       return;
     }
-    std::optional<std::string> content = detail::to_wire(std::move(task_->content));
-    if (!content) {
-      return;
+    detail::shard_call call{header, std::move(entity_), {}, task_->reply_to};
+    if (write_task(call)) {
+      detail::ref_access::make<detail::shard_control>(peer).tell(std::move(call));
     }
-    detail::ref_access::make<detail::shard_control>(peer).tell(
-        detail::shard_call{header, std::move(entity_), std::move(*content), task_->reply_to});
   }
   void drop(const actor_handle& shard, dead_letter_reason reason) override {
     const bool cannot_start =
@@ -120,6 +119,18 @@ class task_parcel final : public shard_parcel {
   }
 
  private:
+  // A former owner may forward the call to any member.
+  [[nodiscard]] bool write_task(detail::shard_call& call) {
+    cluster::node_shards& shards = runner_of(shard_actor_.actor).type().storage->services().shards;
+    if (!shards.all_members_know(cluster::features::tasks_with_schemas)) {
+      return compat::write_older_call(detail::system_of(shard_actor_.actor), *task_, call);
+    }
+    std::optional<detail::stored_message> sent = task_for_peer(task_->content);
+    if (sent) {
+      call.task = std::move(*sent);
+    }
+    return !call.task.name.empty();
+  }
   [[nodiscard]] const detail::operator_task* order() const noexcept {
     return std::get_if<detail::operator_task>(&task_->content);
   }
@@ -157,27 +168,34 @@ void route_task(shard_runner& runner, shard_header header, std::string entity,
     posted.fail(errc::unavailable);
     return;
   }
-  if (auto* const erasure = std::get_if<detail::erasure_task>(&posted.content)) {
-    erasure->origin = address_of_origin(runner, header.origin);
+  const auto* const order = std::get_if<detail::operator_task>(&posted.content);
+  if (order != nullptr && order->sends_message()) {
+    posted.message_reply = std::make_shared<captured_reply>(detail::system_of(runner.self().actor));
   }
-  if (auto* const order = std::get_if<detail::operator_task>(&posted.content);
-      order != nullptr && order->sends_message()) {
-    order->reply = std::make_shared<captured_reply>(detail::system_of(runner.self().actor));
-    order->origin = address_of_origin(runner, header.origin);
+  if (posted.is<detail::erasure_task>() || posted.message_reply != nullptr) {
+    posted.origin = address_of_origin(runner, header.origin);
   }
   posted.readers = runner.type().protocol.readers;
-  runner.logic().receive(std::make_unique<task_parcel>(
-      header, std::move(entity), std::move(posted), runner.type().protocol.sealers, runner.self()));
+  // A waiting message would write to the entity again, after its erasure.
+  const bool is_ordered = posted.is<detail::erasure_task>();
+  auto parcel = std::make_unique<task_parcel>(header, std::move(entity), std::move(posted),
+                                              runner.type().protocol.sealers, runner.self());
+  is_ordered ? runner.order().receive(std::move(parcel))
+             : runner.logic().receive(std::move(parcel));
 }
 
-void receive_task(shard_runner& runner, detail::shard_call& posted) {
-  std::optional<detail::entity_task> content = detail::from_wire(posted.content);
-  if (!content) {
-    detail::reply_access::fail(posted.reply_to, errc::schema_mismatch);
+void receive_task(shard_runner& runner, detail::shard_call& call) {
+  std::optional<detail::open_task> posted;
+  if (!call.content.empty()) {
+    posted = compat::read_older_call(detail::system_of(runner.self().actor), call);
+  } else if (std::optional<detail::entity_task> content = task_from_peer(call.task)) {
+    posted = detail::open_task{std::move(*content), {}, std::move(call.reply_to)};
+  }
+  if (!posted) {
+    detail::reply_access::fail(call.reply_to, errc::schema_mismatch);
     return;
   }
-  route_task(runner, posted.header, std::move(posted.entity),
-             {std::move(*content), {}, std::move(posted.reply_to)});
+  route_task(runner, call.header, std::move(call.entity), std::move(*posted));
   runner.measure();
 }
 

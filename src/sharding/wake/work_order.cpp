@@ -1,5 +1,4 @@
 // Sends the order of an operator to the owner of its entity.
-#include <span>
 #include <utility>
 #include <vector>
 
@@ -45,9 +44,7 @@ void end_order(const work_order& order, const result<detail::call_result>& reply
   detail::work_listing listing;
   try {
     if (!status.failed()) {
-      listing = wire::detail::decode_with<detail::work_listing>(
-          std::as_bytes(std::span(reply->reason)), wire::missing_fields::defaulted,
-          wire::detail::origin::storage);
+      listing = detail::report_in<detail::work_listing>(*reply);
     }
   } catch (const error& unreadable) {
     status = {unreadable.code(), std::string(detail::detail_of(unreadable))};
@@ -58,9 +55,6 @@ void end_order(const work_order& order, const result<detail::call_result>& reply
 future<detail::call_result> post_order(detail::system_services* system,
                                        const detail::actor_handle& shard, const std::string& id,
                                        detail::operator_task order) {
-  if (order.action == "show" && order.item.empty()) {
-    order.item = detail::show_with_times;
-  }
   detail::ask_state* const block = detail::open_ask_for<detail::call_result>(system);
   auto asked = detail::ask_access::make<future<detail::call_result>>(block);
   sharding::send_task(
@@ -71,8 +65,7 @@ future<detail::call_result> post_order(detail::system_services* system,
 // An entity whose start fails leaves the order in its mailbox. Its shard then knows the reason.
 void send_order(detail::system_services* system, const detail::actor_handle& shard,
                 work_order order, unsigned attempts_left) {
-  future<detail::call_result> asked =
-      post_order(system, shard, order.id, {order.action, order.item});
+  future<detail::call_result> asked = post_order(system, shard, order.id, order.task);
   std::move(asked).then([=, order = std::move(order)](const result<detail::call_result>& reply) {
     if (!reply && reply.error() == errc::dead_target && attempts_left > 1) {
       send_order(system, shard, order, attempts_left - 1);
@@ -140,9 +133,11 @@ void start_message_order(clustered_actor_system& node, message_order order) {
     order.done({"refused", std::string(detail::detail_of(refused))});
     return;
   }
-  future<detail::call_result> asked =
-      post_order(detail::services_of(node), shard, order.id,
-                 {order.may_create ? "create" : "send", order.message, order.json});
+  future<detail::call_result> asked = post_order(
+      detail::services_of(node), shard, order.id,
+      {.action = order.may_create ? detail::operator_action::create : detail::operator_action::send,
+       .message_name = order.message,
+       .json = order.json});
   std::move(asked).then([done = std::move(order.done)](const result<detail::call_result>& reply) {
     done(report_of_message(reply));
   });

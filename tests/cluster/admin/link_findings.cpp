@@ -13,28 +13,15 @@ namespace {
 using casty::duration;
 namespace simulation = casty::simulation;
 
-TEST_CASE("cluster/link_findings: only a node that refuses loses the advice to forget it") {
-  const std::string advice = "Start it, or, if it is gone for good, run: casty cluster forget ";
-  std::vector<casty::observe::finding> findings{{"copies", advice + "a:1."},
-                                                {"copies", advice + "a:12."},
-                                                {"unreachable", "Nobody reaches a:12."}};
+TEST_CASE(
+    "cluster/link_findings: a refusal comes first, and a finding gets its own node's reason") {
+  std::vector<casty::observe::finding> findings{{"unreachable", "Nobody reaches a:12."}};
 
   casty::cluster::explain_links({{"a:1", {"two\nlines", true}}, {"a:12", {"no route"}}}, findings);
 
-  REQUIRE(findings.size() == 4);
+  REQUIRE(findings.size() == 2);
   CHECK(findings[0].text.starts_with("No connection to a:1: two\\nlines. A node that replies"));
-  CHECK(findings[1].text == "Start it.");
-  CHECK(findings[2].text == advice + "a:12.");
-  CHECK(findings[3].text == "Nobody reaches a:12. No connection to a:12: no route.");
-}
-
-TEST_CASE("cluster/link_findings: a waiting text gives the refusal in place of forget") {
-  using casty::cluster::without_forget_advice;
-  const std::string text = "Start it, or, if it has no data, run: casty cluster forget a:1.";
-
-  CHECK(without_forget_advice({{"a:1", {"expired", true}}}, text)
-            .starts_with("Start it. No connection to a:1: expired. A node that replies"));
-  CHECK(without_forget_advice({{"a:1", {"no route"}}, {"b:1", {"expired", true}}}, text) == text);
+  CHECK(findings[1].text == "Nobody reaches a:12. No connection to a:12: no route.");
 }
 
 TEST_CASE("cluster/link_findings: a take-over is advised only when no missing voter replies") {

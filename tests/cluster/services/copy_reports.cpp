@@ -61,6 +61,26 @@ TEST_CASE("cluster/services/copy_reports: a record is bounded, and keeps each ne
   }));
 }
 
+TEST_CASE("cluster/services/copy_reports: only a node that refuses loses the advice to forget it") {
+  TwoMembers members(2);
+  members.reader.set_link_problems([] {
+    return casty::net::link_problems{{"a:1", {"two\nlines", true}}, {"a:12", {"no route"}}};
+  });
+  const shard_report refusing{.shard = 0, .waits_for = "start it", .advice = {"a:1", "if gone"}};
+  const shard_report silent{.shard = 1, .waits_for = "start it", .advice = {"a:12", "if gone"}};
+
+  SUBCASE("a current owner") { members.report({.shards = {refusing, silent}}); }
+  SUBCASE("an owner of release 0.6") {
+    members.report({.shards = {{0, "start it" + refusing.advice.text()},
+                               {1, "start it" + silent.advice.text()}}});
+  }
+
+  const std::vector<shard_report> read = members.reader.shards_of("accounts");
+  CHECK(
+      read.at(0).waits_for.starts_with("start it; there is no connection to a:1: two\\nlines; a"));
+  CHECK(read.at(1).waits_for == "start it, or, if gone, run: casty cluster forget a:12");
+}
+
 TEST_CASE("cluster/services/copy_reports: a report counts only for its owner, until a recovery") {
   TwoMembers members(3);
   const shard_report lagging{.shard = 2, .lag = {{102, 40}}};

@@ -87,6 +87,7 @@ TEST_CASE_FIXTURE(Stage,
   CHECK(system.drain(1s));
   CHECK(token.use_count() == 3);
   CHECK(log.find("in post_stop: Query") != std::string::npos);
+  CHECK(log.find("casty::cancels_on_destruction") != std::string::npos);
 }
 
 TEST_CASE_FIXTURE(

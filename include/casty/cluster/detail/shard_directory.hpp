@@ -55,6 +55,8 @@ class shard_observer {
   virtual void release_refused(std::uint32_t shard, std::uint64_t epoch) = 0;
   /// The reason why entities of the type may not reply; empty: none is known.
   virtual void obstacle_changed(const std::string& /*obstacle*/) {}
+  /// The node begins to leave, so its messages must not wait for its open asks.
+  virtual void node_terminates() {}
   /// Keeps copies of `hold` until the earlier messages of this node have reached their owners.
   virtual void flush(const std::shared_ptr<void>& /*hold*/) {}
 };

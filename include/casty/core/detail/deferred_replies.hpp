@@ -30,8 +30,8 @@ class deferred_replies {
   /// Sends all deferred replies in the order in which they were given, and stops deferring.
   void release() noexcept;
   /// Like `release`, but each ask fails with `failure`, and each reply to an actor becomes a dead
-  /// letter.
-  void refuse(errc failure) noexcept;
+  /// letter. Only the ask `own` gets the facts.
+  void refuse(errc failure, const ask_state* own = nullptr, failure_facts facts = {}) noexcept;
 
  private:
   cell* actor_;

@@ -42,6 +42,7 @@ struct identified_request {
   const request_operations* operations = nullptr;  // null: no request
   const ask_state* ask = nullptr;  // also without an id; null: the message is never skipped
   request_key key = {};
+  bool is_from_watcher = false;  // only watchers may share a reply
 };
 
 /// Sends a request to an actor. It fails with not_event_sourced if the actor does not remember

@@ -43,11 +43,13 @@ template <class Message>
   return detail::stored_message_of(wire::label_of<Message>, bytes.view());
 }
 
-/// The reply of an entity to a delivery or an erasure. Nodes exchange it, so new fields come last.
+/// The reply of an entity to a task. Nodes exchange it, so new fields come last.
 struct call_result {
-  errc failure = {};  // would_block: an erasure has begun, but is not finished
-  std::string reason = {};
-  bool has_existed = false;  // for an erasure
+  errc failure = {};               // would_block: an erasure has begun, but is not finished
+  std::string reason = {};         // for the user
+  bool has_existed = false;        // for an erasure
+  std::uint64_t records_left = 0;  // of an erasure that deletes a long history
+  stored_message report = {};      // for an operator: see order_reports.hpp
 };
 
 using message_maker = void* (*)(wire::input_archive& from);

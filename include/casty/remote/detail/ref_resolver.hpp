@@ -49,7 +49,8 @@ class reply_route {
   virtual void begin(message_writer& to) = 0;
   /// @throws  `casty::error` with too_large. Nothing was sent.
   virtual void send(byte_view reply) = 0;
-  virtual void fail(errc error) = 0;
+  /// With the reason of the current `reason_scope`.
+  virtual void fail(errc error, casty::detail::failure_facts facts) = 0;
 };
 
 /// A message for another node, written by one thread. The object can be reused, and keeps its

@@ -27,6 +27,17 @@ void start_hosted_ask(ask_state* ask, const actor_handle& shard,
                       std::unique_ptr<repeated_request> request, sender_kind sender,
                       bool is_urgent);
 
+/// Logs that a request through a hosted ref is sent only once, unless `is_logged` is set already.
+void log_single_attempt(const actor_handle& shard, std::string_view request,
+                        std::atomic<bool>& is_logged) noexcept;
+template <class Message>
+void note_single_attempt(const actor_handle& shard) noexcept {
+  static constinit std::atomic<bool> is_logged = false;
+  if (!is_logged.load(std::memory_order_relaxed)) [[unlikely]] {
+    detail::log_single_attempt(shard, meta::type_name<Message>, is_logged);
+  }
+}
+
 // `Outer` are the types that contain `Type`. They end the recursion for a type like a tree.
 template <class Type, class... Outer>
 consteval bool has_opaque_copy();

@@ -35,7 +35,8 @@ void destroy_runner(void* slot) noexcept;
 [[nodiscard]] const actor_handle* entity_for_request(sharding::shard_runner& runner,
                                                      const shard_header& header,
                                                      const std::string& id);
-[[nodiscard]] const actor_handle* peer_for(sharding::shard_runner& runner, shard_header& header);
+[[nodiscard]] const actor_handle* peer_for(sharding::shard_runner& runner, shard_header& header,
+                                           const std::string& id);
 void receive_parcel(sharding::shard_runner& runner, parcel_ptr parcel);
 
 // Not inline, so that the path to a local entity saves few registers.
@@ -44,7 +45,7 @@ template <class Protocol, class Message>
   sharding::shard_runner& runner = *runner_slot::stored_in(slot);
   parcel_ptr parcel;
   try {
-    if (const actor_handle* const peer = detail::peer_for(runner, message.header)) {
+    if (const actor_handle* const peer = detail::peer_for(runner, message.header, message.entity)) {
       ref_access::make<shard_traffic<Protocol>>(*peer).tell(std::move(message));
       return;
     }

@@ -26,6 +26,7 @@ enum class sender_kind : std::uint8_t {
   not_an_entity,
   closing_entity,  // it waits for the reply, and its shard cannot move before that
   entity,          // of a shard that is open
+  watcher,         // of `behaviors::watching`; release 0.5 treats it like `entity`
 };
 
 struct system_services;
@@ -36,18 +37,23 @@ struct system_services;
   return sender_kind::not_an_entity;
 }
 
+/// Identifies the actor whose turn runs on this thread. All other code counts as the sender 0,
+/// because it may continue on any thread.
+[[nodiscard]] std::uint64_t local_sender() noexcept;
+
 /// The route of a message to a shard. The shard actor on the sender's node fills it in.
 struct shard_header {
   std::uint64_t epoch = 0;    // of the owner that should handle it; 0: not addressed yet
-  std::uint64_t origin = 0;   // the member whose actor has sent it
+  std::uint64_t origin = 0;   // the member whose actor has sent it; before that, its `local_sender`
   std::uint64_t request = 0;  // the number of a request that is applied once; 0: another message
   std::uint32_t older = 0;    // the lowest number that its sender still waits for is so much lower
   bool is_forwarded = false;  // by a former owner
   sender_kind sender = sender_kind::unknown;
 };
 // With `{}` in its place, g++ clears a whole `routed` before it is built, which takes some 10 ns.
-[[nodiscard]] inline shard_header unaddressed(sender_kind sender) noexcept {
-  return {.sender = sender};
+[[nodiscard]] inline shard_header unaddressed(sender_kind sender,
+                                              std::uint64_t origin = 0) noexcept {
+  return {.origin = origin, .sender = sender};
 }
 
 /// The flags of an envelope that a shard addresses to an entity.
@@ -79,12 +85,13 @@ struct shard_flush {
 struct shard_flushed {
   std::uint64_t number = 0;
 };
-/// A delivery or an erasure between two nodes.
+/// An `entity_task` between two nodes. Nodes exchange it, so new fields come last.
 struct shard_call {
   shard_header header;
   std::string entity;
-  std::string content;  // an encoded `call_content`
+  std::string content;  // empty, except in protocol 7: see sharding/compat/task_codec.hpp
   casty::reply_to<call_result> reply_to;
+  stored_message task = {};  // one of its structs, with its schema
 };
 
 /// The first messages of the protocol of each shard actor.

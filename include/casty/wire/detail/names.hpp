@@ -47,6 +47,7 @@ struct type_names {
   bool (*is_called)(std::string_view name);
   bool was_stored_empty;
   type_trait trait;
+  bool wants_numbers;  // an enum whose `casty::schema` sets `names_only` to false
   std::size_t object_bytes;
 };
 
@@ -191,6 +192,8 @@ inline constexpr std::size_t required_fields_of<Struct> = required_in_blank<Stru
 template <class Enum>
 concept marked_names_only = requires { requires schema<Enum>::names_only; };
 template <class Enum>
+concept marked_with_numbers = requires { requires !schema<Enum>::names_only; };
+template <class Enum>
 concept has_bitwise_or =
     requires(Enum left, Enum right) { requires std::is_same_v<decltype(left | right), Enum>; };
 
@@ -206,6 +209,11 @@ template <fixed_enum Enum>
 inline constexpr type_trait trait_of<Enum> = marked_names_only<Enum> ? type_trait::names_only
                                              : has_bitwise_or<Enum>  ? type_trait::flags
                                                                      : type_trait::none;
+
+template <class Type>
+inline constexpr bool wants_numbers = false;
+template <fixed_enum Enum>
+inline constexpr bool wants_numbers<Enum> = marked_with_numbers<Enum>;
 
 template <class Type>
 inline constexpr bool (*name_test_of)(std::string_view) = nullptr;
@@ -237,6 +245,7 @@ constinit const type_names names_of<Type>::value = {
     name_test_of<Type>,
     was_stored_empty<Type>,
     trait_of<Type>,
+    wants_numbers<Type>,
     sizeof(Type)};
 
 /// Appends the bytes of the current version, for stored bytes of an earlier one.

@@ -1,5 +1,5 @@
 // The bytes of each kind of task between nodes.
-#include "sharding/wake/task_codec.hpp"
+#include "sharding/compat/task_codec.hpp"
 
 #include <cstddef>
 #include <string>
@@ -12,6 +12,7 @@
 
 namespace task_codec_test {
 
+namespace compat = casty::sharding::compat;
 namespace detail = casty::detail;
 
 // Release 0.5 sends these bytes. The first byte is the number of fields, and the second the kind.
@@ -41,48 +42,48 @@ std::string unhex(std::string_view hex) {
 
 // No valid record decodes as a turn.
 detail::entity_task decoded(const std::string& bytes) {
-  return detail::from_wire(bytes).value_or(detail::turn_task{});
+  return compat::from_wire(bytes).value_or(compat::older_task{detail::turn_task{}}).task;
 }
 
-TEST_CASE("sharding/wake/task_codec: each kind of task keeps the bytes of earlier releases") {
+TEST_CASE("sharding/compat/task_codec: each kind of task keeps the bytes of earlier releases") {
   const detail::stored_message message{"M", 2, "d", "b"};
   const detail::stored_message label{"M", 2, "d"};
   const detail::received_mark mark{.sender = "s", .number = {1, {2, 3}, 4}, .floor = {5, 6}};
   const std::vector<std::pair<detail::entity_task, std::string_view>> samples{
       {detail::delivery_task{.mark = mark, .message = message, .added_at = 7}, delivery_hex},
-      {detail::erasure_task{.id = 9, .origin = "is not sent"}, erasure_hex},
+      {detail::erasure_task{.id = 9}, erasure_hex},
       {detail::publication_task{
            .data_shard = "t", .epoch = 8, .label = label, .values = {"x", "y"}},
        publication_hex},
-      {detail::operator_task{.action = "drop", .item = "i"}, order_hex},
+      {detail::operator_task{.action = detail::operator_action::drop, .item = "i"}, order_hex},
       {detail::outcome_task{.reminder_key = "k", .message = message}, outcome_hex}};
 
   for (const auto& [sent, hex] : samples) {
     const std::string bytes = unhex(hex);
-    CHECK(detail::to_wire(sent) == bytes);
-    CHECK(detail::to_wire(decoded(bytes)) == bytes);
+    CHECK(compat::to_wire(sent) == bytes);
+    CHECK(compat::to_wire(decoded(bytes)) == bytes);
   }
 }
 
-TEST_CASE("sharding/wake/task_codec: wake-ups, receipts and turns do not leave their node") {
-  CHECK(!detail::to_wire(detail::wake_up_task{1}));
-  CHECK(!detail::to_wire(detail::receipt_task{}));
-  CHECK(!detail::to_wire(detail::turn_task{}));
+TEST_CASE("sharding/compat/task_codec: wake-ups, receipts and turns do not leave their node") {
+  CHECK(!compat::to_wire(detail::wake_up_task{1}));
+  CHECK(!compat::to_wire(detail::receipt_task{}));
+  CHECK(!compat::to_wire(detail::turn_task{}));
 }
 
-TEST_CASE("sharding/wake/task_codec: local kinds, unknown kinds and cut records are refused") {
+TEST_CASE("sharding/compat/task_codec: local kinds, unknown kinds and cut records are refused") {
   std::string bytes = unhex(delivery_hex);
 
   for (std::size_t size = 0; size < bytes.size(); ++size) {
-    CHECK(!detail::from_wire(bytes.substr(0, size)));
+    CHECK(!compat::from_wire(bytes.substr(0, size)));
   }
   for (const int kind : {0, 3, 4, 7, 9, 255}) {
     bytes[1] = static_cast<char>(kind);
-    CHECK(!detail::from_wire(bytes));
+    CHECK(!compat::from_wire(bytes));
   }
 }
 
-TEST_CASE("sharding/wake/task_codec: a delivery without its last field has an unknown age") {
+TEST_CASE("sharding/compat/task_codec: a delivery without its last field has an unknown age") {
   std::string bytes = unhex(delivery_hex);
   bytes[0] = 5;
   bytes.resize(bytes.size() - 8);
@@ -93,29 +94,32 @@ TEST_CASE("sharding/wake/task_codec: a delivery without its last field has an un
   CHECK(delivery.added_at == 0);
 }
 
-TEST_CASE("sharding/wake/task_codec: an order without its two words has no action") {
+TEST_CASE("sharding/compat/task_codec: an order without its two words has no action") {
   std::string bytes = unhex(erasure_hex);
   bytes[1] = unhex(order_hex)[1];
 
-  CHECK(std::get<detail::operator_task>(decoded(bytes)).action.empty());
+  CHECK(std::get<detail::operator_task>(decoded(bytes)).action == detail::operator_action::none);
 }
 
-TEST_CASE("sharding/wake/task_codec: a message of an operator keeps its JSON, but not its origin") {
+TEST_CASE("sharding/compat/task_codec: a message of an operator keeps its name and its JSON") {
   const std::string bytes =
-      detail::to_wire(detail::operator_task{"send", "Pay", "{}", "claimed"}).value_or("");
+      compat::to_wire(detail::operator_task{.action = detail::operator_action::send,
+                                            .message_name = "Pay",
+                                            .json = "{}"})
+          .value_or("");
 
   const auto order = std::get<detail::operator_task>(decoded(bytes));
 
   CHECK(order.sends_message());
-  CHECK(order.item == "Pay");
+  CHECK(order.message_name == "Pay");
   CHECK(order.json == "{}");
-  CHECK(order.origin.empty());
 }
 
-TEST_CASE("sharding/wake/task_codec: a step of an attempt travels as an order without an action") {
+TEST_CASE(
+    "sharding/compat/task_codec: a step of an attempt travels as an order without an action") {
   using enum detail::attempt_step;
   for (const detail::attempt_step step : {begins, begins_alone, ended, withdrawn, continues}) {
-    std::string bytes = detail::to_wire(detail::attempt_task{"k", step, 9}).value_or("");
+    std::string bytes = compat::to_wire(detail::attempt_task{"k", step, 9}).value_or("");
 
     const auto attempt = std::get<detail::attempt_task>(decoded(bytes));
 
@@ -124,7 +128,8 @@ TEST_CASE("sharding/wake/task_codec: a step of an attempt travels as an order wi
     CHECK(attempt.process == 9);
     for (const int unknown : {0, 6}) {  // release 0.5 ignores the step, and a later one may add one
       bytes.at(bytes.size() - 8) = static_cast<char>(unknown);
-      CHECK(std::get<detail::operator_task>(decoded(bytes)).action.empty());
+      CHECK(std::get<detail::operator_task>(decoded(bytes)).action ==
+            detail::operator_action::none);
     }
   }
 }

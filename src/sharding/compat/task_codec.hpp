@@ -1,5 +1,5 @@
 /// @file
-/// Encodes an `entity_task` for another node, in the format that releases 0.4 and 0.5 use.
+/// Encodes an `entity_task` as `shard_call::content`, for the nodes of releases 0.4 to 0.6.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 #include "persistence/messages/entity_task.hpp"
 
-namespace casty::detail {
+namespace casty::sharding::compat {
 
 /// The missing numbers are reserved: earlier releases use them for tasks that stay on their node.
 enum class call_kind : std::uint8_t {
@@ -21,22 +21,26 @@ enum class call_kind : std::uint8_t {
   outcome = 8,
 };
 
-/// The record that nodes exchange, so new fields come last. The meaning of a field depends on the
-/// kind; only `to_wire` and `from_wire` interpret them.
+/// The meaning of a field depends on the kind; only `to_wire` and `from_wire` interpret them.
 struct call_content {
   call_kind kind = call_kind::delivery;
-  received_mark mark = {};
-  stored_message message = {};
+  detail::received_mark mark = {};
+  detail::stored_message message = {};
   std::uint64_t erasure_id = 0;
   std::vector<std::string> values = {};
   std::uint64_t epoch = 0;
 };
 
+struct older_task {
+  detail::entity_task task;
+  bool reads_times = false;  // the sender of a show can decode `work_listing::event_times`
+};
+
 /// Returns the bytes for `shard_call::content`, or nothing for a task that never leaves its node:
 /// a wake-up, a receipt or a turn.
-[[nodiscard]] std::optional<std::string> to_wire(entity_task outgoing);
+[[nodiscard]] std::optional<std::string> to_wire(detail::entity_task outgoing);
 
 /// Returns nothing if the bytes are invalid, or have a kind that another node must not send.
-[[nodiscard]] std::optional<entity_task> from_wire(std::string_view bytes);
+[[nodiscard]] std::optional<older_task> from_wire(std::string_view bytes);
 
-}  // namespace casty::detail
+}  // namespace casty::sharding::compat

@@ -1,0 +1,49 @@
+#include "remote/failure_notice.hpp"
+
+#include <utility>
+
+#include "core/errc_traits.hpp"
+#include "remote/compat/failure_text.hpp"
+#include "remote/opcodes.hpp"
+
+namespace casty::remote {
+
+wire::byte_buffer failure_notice(std::uint16_t version, std::uint64_t incarnation,
+                                 std::uint64_t ask, sent_failure failure) {
+  if (version < facts_version) {
+    failure = compat::failure_for_older_peer(version, std::move(failure));
+  }
+  const bool is_explained = !failure.reason.empty() ||
+                            (version >= facts_version && detail::traits_of(failure.code).has_facts);
+  wire::byte_buffer bytes;
+  write_opcode(bytes, is_explained ? opcode::failed : opcode::no_reply);
+  bytes.append_number(incarnation);
+  bytes.append_number(static_cast<std::uint8_t>(failure.code));
+  bytes.append_number(ask);
+  if (is_explained) {
+    write_text(bytes, failure.reason);
+  }
+  if (is_explained && version >= facts_version) {
+    bytes.append_number(static_cast<std::uint8_t>(failure.facts.cause));
+    bytes.append_number(static_cast<std::uint8_t>(failure.facts.is_unapplied));
+    bytes.append_number(failure.facts.retry_after_seconds);
+  }
+  return bytes;
+}
+
+// A later release may have further causes, and may append further facts.
+sent_failure read_failure(wire::byte_reader& from, errc code, const detail::ask_state& ask) {
+  sent_failure failure{code, read_text(from)};
+  if (from.left() == 0) {
+    const auto& operations = static_cast<const detail::reply_operations&>(*ask.head.operations);
+    return compat::failure_from_older_peer(std::move(failure), operations.request);
+  }
+  const auto cause = static_cast<detail::failure_cause>(from.read_number<std::uint8_t>());
+  failure.facts.cause =
+      cause <= detail::failure_cause::stale_request ? cause : detail::failure_cause::none;
+  failure.facts.is_unapplied = from.read_number<std::uint8_t>() != 0;
+  failure.facts.retry_after_seconds = from.read_number<std::uint32_t>();
+  return failure;
+}
+
+}  // namespace casty::remote

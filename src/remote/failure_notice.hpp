@@ -1,0 +1,34 @@
+/// @file
+/// Writes and reads the message with which a node fails an ask of a peer.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "casty/core/detail/ask_state.hpp"
+#include "casty/core/error.hpp"
+#include "casty/wire/bytes.hpp"
+
+namespace casty::remote {
+
+struct sent_failure {
+  errc code = errc{};
+  std::string reason = {};
+  detail::failure_facts facts = {};
+};
+
+/// Returns `opcode::failed` if there is a reason, or if the code can have facts, and otherwise
+/// `opcode::no_reply`. The facts are the cause and the flag, 1 byte each, and the seconds, 4 bytes.
+///
+/// @param version  Of the protocol with the peer; 0: unknown.
+[[nodiscard]] wire::byte_buffer failure_notice(std::uint16_t version, std::uint64_t incarnation,
+                                               std::uint64_t ask, sent_failure failure);
+
+/// Reads the rest of an `opcode::failed`, behind the number of the ask.
+///
+/// @param ask  The one that fails.
+/// @throws     `casty::error` with corrupt.
+[[nodiscard]] sent_failure read_failure(wire::byte_reader& from, errc code,
+                                        const detail::ask_state& ask);
+
+}  // namespace casty::remote
