@@ -79,21 +79,24 @@ if has_stores
       timeout: 600,
     )
   endforeach
-  test(
-    'mixed_versions',
-    python,
-    args: [
-      files('mixed_versions.py'),
-      casty_tool,
-      mixed_node,
-      fs.parent(postgres_tools.full_path()),
-      find_program('meson').full_path(),
-      cpp.cmd_array(),
-    ],
-    suite: 'previous',
-    is_parallel: false,
-    timeout: 3600,  # the first run builds the earlier releases
-  )
+  foreach suite : ['previous', 'older']
+    test(
+      'mixed_versions ' + suite,
+      python,
+      args: [
+        files('mixed_versions.py'),
+        suite,
+        casty_tool,
+        mixed_node,
+        fs.parent(postgres_tools.full_path()),
+        find_program('meson').full_path(),
+        cpp.cmd_array(),
+      ],
+      suite: suite,
+      is_parallel: false,
+      timeout: 3600,  # the first run builds the earlier releases
+    )
+  endforeach
 endif
 
 erasing_node = executable('erasing_node', 'erasing_node.cpp', kwargs: release_options)
@@ -147,7 +150,7 @@ if has_postgres_server
       find_program('meson').full_path(),
       cpp.cmd_array(),
     ],
-    suite: 'previous',
+    suite: 'older',
     is_parallel: false,
     timeout: 3600,  # the first run builds release 0.3
   )
@@ -161,7 +164,7 @@ if has_postgres_server
       find_program('meson').full_path(),
       cpp.cmd_array(),
     ],
-    suite: 'previous',
+    suite: 'older',
     is_parallel: false,
     timeout: 3600,  # the first run builds release 0.4
   )
@@ -206,5 +209,21 @@ if has_postgres_server and is_variable('ledger')
     suite: 'previous',
     is_parallel: false,
     timeout: 1800,
+  )
+  test(
+    'old_tests',
+    python,
+    args: [
+      files('old_tests.py'),
+      'b2a3626a',
+      meson.project_build_root(),
+      casty_tool,
+      fs.parent(postgres_tools.full_path()),
+      cpp.cmd_array(),
+    ],
+    depends: [ddata_lib, http_lib],
+    suite: 'previous',
+    is_parallel: false,
+    timeout: 2700,
   )
 endif

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Replaces the nodes of each earlier release by current ones, and back, while all of them write.
 
-usage: mixed_versions.py CASTY CURRENT_NODE FOLDER_OF_POSTGRES_PROGRAMS MESON COMPILER...
+usage: mixed_versions.py SUITE CASTY CURRENT_NODE FOLDER_OF_POSTGRES_PROGRAMS MESON COMPILER...
 
+The SUITE `previous` has the releases from 0.5 on, and `older` has the others.
 CASTY_SETUPS selects clusters by a regular expression for COMMIT/LOG_JOURNAL.
 """
 
@@ -325,7 +326,7 @@ def use_chronicles(cluster, earlier, current):
 
 
 def main():
-    casty, node, programs, meson, *compiler = sys.argv[1:]
+    suite, casty, node, programs, meson, *compiler = sys.argv[1:]
     cases = {}
     for commit in cluster_releases():
         release = Release(commit, compiler, [meson])
@@ -333,7 +334,7 @@ def main():
             each for each in (SETUPS if release.has_data else SETUPS_WITHOUT_DATA)
             if re.search(os.environ.get("CASTY_SETUPS", ""), f"{commit}/{each}")
         ]
-        if not setups:
+        if not setups or release.has_hosted != (suite == "previous"):
             continue
         with release:
             versions = Version.of(release), Version.current(node)
