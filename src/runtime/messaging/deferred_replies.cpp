@@ -15,6 +15,27 @@
 
 namespace casty::detail {
 
+namespace {
+
+// Not inlined, because each command of an entity calls `refuse`, mostly with an empty queue.
+[[gnu::noinline]] void refuse_replies(cell* actor, errc failure, const ask_state* own,
+                                      failure_facts facts) noexcept {
+  while (!actor->rare->deferred_replies.empty()) {
+    envelope* reply = actor->rare->deferred_replies.pop();
+    if (reply->kind == envelope_kind::reply) {
+      destroy_reply(ask_of(reply));
+      attach_reason(ask_of(reply), failure, ask_of(reply) == own ? facts : failure_facts());
+      send_reply(ask_of(reply), failure);
+    } else if (!reply_gate::end_deferred(reply, false)) {
+      worker& worker = *worker::current();
+      ++worker.arrived;
+      worker.to_dead_letters(reply, dead_letter_reason::withdrawn);
+    }
+  }
+}
+
+}  // namespace
+
 void deferred_replies::start_deferring() {
   (void)rare_data_of(actor_);
   actor_->flags |= defers_replies;
@@ -47,17 +68,8 @@ void deferred_replies::release() noexcept {
 
 void deferred_replies::refuse(errc failure, const ask_state* own, failure_facts facts) noexcept {
   stop_deferring();
-  while (!actor_->rare->deferred_replies.empty()) {
-    envelope* reply = actor_->rare->deferred_replies.pop();
-    if (reply->kind == envelope_kind::reply) {
-      destroy_reply(ask_of(reply));
-      attach_reason(ask_of(reply), failure, ask_of(reply) == own ? facts : failure_facts());
-      send_reply(ask_of(reply), failure);
-    } else if (!reply_gate::end_deferred(reply, false)) {
-      worker& worker = *worker::current();
-      ++worker.arrived;
-      worker.to_dead_letters(reply, dead_letter_reason::withdrawn);
-    }
+  if (!actor_->rare->deferred_replies.empty()) [[unlikely]] {
+    refuse_replies(actor_, failure, own, facts);
   }
 }
 
