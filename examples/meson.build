@@ -24,6 +24,7 @@ example_programs = [
   '39_protocols.cpp',
   '40_shared_handlers.cpp',
   '41_event_loops.cpp',
+  '42_states.cpp',
 ]
 
 # The small programs run for a moment, so optimizing them would only slow down the build.

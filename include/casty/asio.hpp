@@ -7,9 +7,11 @@
 
 #ifdef CASTY_REQUIREMENTS_MET
 
+#include <memory>
 #include <utility>
 
 #include <boost/asio/append.hpp>
+#include <boost/asio/associated_cancellation_slot.hpp>
 #include <boost/asio/async_result.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
@@ -41,16 +43,41 @@ class asio_handler {
   Handler handler_;
 };
 
-// Passes the result of `operation` to the handler of `token`. Both kinds of operations have `then`.
+template <class Result, class Handler>
+[[nodiscard]] auto callback_for(Handler handler) {
+  return [waiting = asio_handler(std::move(handler))](Result result) mutable {
+    waiting.complete(std::move(result));
+  };
+}
+
+template <class Reply, class Handler>
+void start_asio_wait(future<Reply>& asked, Handler handler) {
+  std::move(asked).then(detail::callback_for<result<Reply> >(std::move(handler)));
+}
+
+// A cancelled send has no effect, so each type of cancellation applies. The slot is filled first,
+// because the handler may destroy its signal as soon as the send has begun.
+template <class Handler>
+void start_asio_wait(pending_send& message, Handler handler) {
+  auto slot = boost::asio::get_associated_cancellation_slot(handler);
+  if (!slot.is_connected()) {
+    std::move(message).then(detail::callback_for<errc>(std::move(handler)));
+    return;
+  }
+  const auto waiting = std::make_shared<waiting_send>();
+  slot.assign([waiting](boost::asio::cancellation_type type) {
+    if (type != boost::asio::cancellation_type::none) {
+      waiting->cancel();
+    }
+  });
+  *waiting = std::move(message).then_cancellable(detail::callback_for<errc>(std::move(handler)));
+}
+
+// Passes the result of `operation` to the handler of `token`.
 template <class Result, class Operation, class Token>
 auto async_result_of(Operation operation, Token&& token) {
   return boost::asio::async_initiate<Token, void(Result)>(
-      [](auto handler, Operation started) {
-        std::move(started).then(
-            [waiting = asio_handler(std::move(handler))](Result result) mutable {
-              waiting.complete(std::move(result));
-            });
-      },
+      [](auto handler, Operation started) { detail::start_asio_wait(started, std::move(handler)); },
       token, std::move(operation));
 }
 
@@ -79,6 +106,9 @@ auto async_wait(future<Reply> pending_reply, Token&& token) {
 /// receiver stops during the wait. Like a `tell`, a sent message can still become a dead letter.
 /// Messages that wait at the same time may arrive in any order. To keep the order, send the next
 /// message after the previous one has completed.
+///
+/// If Asio cancels the operation while it waits, the token completes with `mailbox_full`, and the
+/// message is not sent.
 ///
 /// @param token  Any completion token.
 /// @thread       Any, including threads that run actors.

@@ -25,6 +25,7 @@ struct errc_traits {
     case errc::timeout:  // an attempt has no timer, so the entity has skipped it
       return {.ends_request = true, .may_be_applied = true};
     case errc::no_reply:
+      return {.may_be_applied = true, .has_reason = true};
     case errc::dead_target:
     case errc::would_block:
     case errc::system_terminated:  // another node takes over

@@ -17,6 +17,12 @@ namespace casty::detail {
   return text;
 }
 
+/// Like `detail_of`, but empty for an error without a detail.
+[[nodiscard]] inline std::string_view text_after_code(const error& failure) noexcept {
+  const std::string_view detail = detail_of(failure);
+  return failure.what() + std::string_view("casty: ").size() == detail.data() ? "" : detail;
+}
+
 struct error_access {
   [[nodiscard]] static failure_facts facts_of(const error& failure) noexcept {
     return failure.facts_;

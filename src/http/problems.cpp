@@ -15,6 +15,9 @@ namespace {
 constexpr const char* unknown_outcome_text =
     "the outcome is unknown; repeat the request only if it had an Idempotency-Key, with that key";
 
+constexpr const char* failed_request_text =
+    "the request has failed; the log of the gateway has the reason";
+
 // A shard gives `overloaded` only to the original ask, never to a `reply_to` that was passed on,
 // and that code ends a retried request only in its first attempt. An attempt that meets a full
 // mailbox is retried, so such a request fails with `mailbox_full` only before its first attempt.
@@ -53,6 +56,9 @@ response response_of(const problem& found) {
 }
 
 problem problem_of_ask(const error& failed, ask_kind kind) {
+  if (detail::facts_of(failed).cause == detail::failure_cause::given) {
+    return {500, to_string(failed.code()), failed_request_text, true};
+  }
   if (is_certain_refusal(failed, kind)) {
     return problem_of_refusal(failed);
   }
@@ -78,7 +84,7 @@ problem problem_of_ask(const error& failed, ask_kind kind) {
     default:
       // The error of a plain ask may come from an actor to which the entity has passed it on. The
       // gateway also uses bad_argument for an unknown exception, whose effect it cannot tell.
-      return {500, code, "the request has failed; the log of the gateway has the reason",
+      return {500, code, failed_request_text,
               detail::traits_of(failure).may_be_applied || kind == ask_kind::plain ||
                   failure == errc::bad_argument};
   }

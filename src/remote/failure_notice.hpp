@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <exception>
 #include <string>
 
 #include "casty/core/detail/ask_state.hpp"
@@ -30,5 +31,9 @@ struct sent_failure {
 /// @throws     `casty::error` with corrupt.
 [[nodiscard]] sent_failure read_failure(wire::byte_reader& from, errc code,
                                         const detail::ask_state& ask);
+
+/// The end of an `opcode::down`: nothing for an actor that has stopped without a failure.
+void append_cause_of_end(wire::byte_buffer& to, const std::exception_ptr& failure);
+[[nodiscard]] std::exception_ptr read_cause_of_end(wire::byte_reader& from);
 
 }  // namespace casty::remote

@@ -7,7 +7,9 @@
 #include "casty/actor.hpp"
 #include "casty/remote/events.hpp"
 #include "net/transport/host_and_port.hpp"
+#include "remote/failure_notice.hpp"
 #include "remote/opcodes.hpp"
+#include "runtime/actor/death_watch.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/system/engine.hpp"
@@ -17,14 +19,14 @@ namespace casty::remote {
 
 namespace {
 
-behavior<WatcherMessages> watcher(std::function<void(const any_ref&)> ended) {
+behavior<WatcherMessages> watcher(std::function<void(const terminated&)> ended) {
   return behaviors::receive<WatcherMessages>(
       [](actor_context<WatcherMessages>& ctx, const watch_export& request) {
         ctx.watch(detail::ref_access::make<watch_export>(detail::actor_handle(request.actor)));
         return behaviors::same;
       },
       [ended = std::move(ended)](const terminated& gone) {
-        ended(gone.ref);
+        ended(gone);
         return behaviors::same;
       });
 }
@@ -43,9 +45,9 @@ node::node(actor_system& system, net::transport& transport, const node_settings&
       limits_(settings.limits),
       requests_max_(settings.requests_max),
       clients_may_erase_(settings.clients_may_erase),
-      watcher_(detail::ref_access::make<WatcherMessages>(detail::spawn_own(
-          detail::services_of(system),
-          watcher([this](const any_ref& gone) { actor_ended(detail::actor_handle(gone)); })))),
+      watcher_(detail::ref_access::make<WatcherMessages>(
+          detail::spawn_own(detail::services_of(system),
+                            watcher([this](const terminated& gone) { actor_ended(gone); })))),
       dead_ref_(detail::spawn_own(detail::services_of(system), dead_ref())),
       waiting_bytes_{settings.limits.waiting_bytes_of_all, [this] { give_up_slowest(); }},
       numbers_{transport.random(), transport.random()},
@@ -222,16 +224,18 @@ std::shared_ptr<outbound_queue> node::channel_to(const std::string& address) {
 }
 
 void node::notify_down(const net::node_identity& holder, std::uint64_t incarnation,
-                       std::uint64_t number) {
+                       std::uint64_t number, const std::exception_ptr& failure) {
   wire::byte_buffer bytes;
   write_opcode(bytes, opcode::down);
   bytes.append_number(holder.incarnation);
   bytes.append_number(incarnation);
   bytes.append_varint(number);
+  append_cause_of_end(bytes, failure);
   put(holder.address, bytes);
 }
 
-void node::actor_ended(const detail::actor_handle& actor) {
+void node::actor_ended(const terminated& gone) {
+  const detail::actor_handle actor(gone.ref);
   const std::lock_guard lock(mutex_);
   if (const auto path = published_paths_.extract({actor.actor, actor.generation})) {
     // Another actor may have taken the name meanwhile.
@@ -247,7 +251,8 @@ void node::actor_ended(const detail::actor_handle& actor) {
   for (const std::uint64_t each : numbers->second) {
     const auto entry = exports_.find(each);
     for (const std::string& holder : entry->second.holders) {
-      notify_down({holder, incarnations_.at(holder).present}, self_.incarnation, each);
+      notify_down({holder, incarnations_.at(holder).present}, self_.incarnation, each,
+                  gone.failure());
       held_.at(holder).erase(each);
     }
     exports_.erase(entry);
@@ -287,8 +292,12 @@ void node::end_incarnations(const std::string& address, std::uint64_t kept) {
         address, [&](const pending_ask& each) { return !is_kept(each.incarnation); });
     forget_holder(address);
   }
+  const std::exception_ptr loss =
+      departing_.contains(address)
+          ? nullptr
+          : std::make_exception_ptr(error(errc::unavailable, "the node " + address + " is lost"));
   for (const detail::actor_handle& each : stopped) {
-    detail::request_stop(each);
+    detail::stop_with_failure(each, loss);
   }
   for (const pending_ask& each : unanswered) {
     each.asker->fail(errc::unavailable);

@@ -418,10 +418,10 @@ class node final : public detail::remote_node,
     return taken;
   }
   [[nodiscard]] std::shared_ptr<outbound_queue> channel_to(const std::string& address);
-  void actor_ended(const detail::actor_handle& actor);
+  void actor_ended(const terminated& gone);
   // The actor belonged to the given incarnation of this node.
   void notify_down(const net::node_identity& holder, std::uint64_t incarnation,
-                   std::uint64_t number);
+                   std::uint64_t number, const std::exception_ptr& failure = nullptr);
   // Ends proxies, asks and watches of a node, except those of one incarnation. 0: ends all.
   void end_incarnations(const std::string& address, std::uint64_t kept);
   void forget_holder(const std::string& address);

@@ -12,6 +12,8 @@
 #include "remote/failure_notice.hpp"
 #include "remote/node.hpp"
 #include "remote/opcodes.hpp"
+#include "remote/twins.hpp"
+#include "runtime/actor/death_watch.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/limited_log.hpp"
 #include "runtime/system/engine.hpp"
@@ -200,6 +202,10 @@ void node::on_tell(const net::node_identity& from, byte_view bytes, byte_view as
       return refuse_asks(from, asks, errc::bad_argument);
     }
   }
+  if (descriptor->has_twins && at != descriptor->count && refuses_twin(*system(), *descriptor, at))
+      [[unlikely]] {
+    return refuse_asks(from, asks, errc::schema_mismatch);
+  }
   inbound_.set_receiver(number);
   if (at != descriptor->count) [[likely]] {
     descriptor->messages[at].deliver(to, at, rest_of(bytes, reader), inbound_, nullptr);
@@ -313,6 +319,7 @@ void node::on_down(const net::node_identity& from, wire::byte_reader& reader) {
   }
   actor_address gone{from.address, reader.read_number<std::uint64_t>(), 0};
   gone.number = reader.read_varint();
+  const std::exception_ptr failure = read_cause_of_end(reader);
   std::vector<proxy> stopped;
   {
     const std::lock_guard lock(mutex_);
@@ -324,7 +331,7 @@ void node::on_down(const net::node_identity& from, wire::byte_reader& reader) {
     }
   }
   for (const proxy& each : stopped) {
-    detail::request_stop(each.actor);
+    detail::stop_with_failure(each.actor, failure);
   }
 }
 

@@ -69,16 +69,21 @@ planned_message plan_respelled(const wire::protocol_descriptor& descriptor,
   return planned;
 }
 
+// Messages may share their name. A schema that fits several of them gets no plan.
 planned_message plan_message(const wire::protocol_descriptor& descriptor,
                              const peer_schema& theirs) {
+  planned_message found;
   for (unsigned at = 0; at < descriptor.count; ++at) {
     if (may_be_same_type(descriptor.messages[at], theirs)) {
       if (planned_message planned = plan_as(descriptor, at, theirs.description); planned.plan) {
-        return planned;
+        if (found.plan != nullptr) {
+          return {};
+        }
+        found = std::move(planned);
       }
     }
   }
-  return plan_respelled(descriptor, theirs);
+  return found.plan != nullptr ? found : plan_respelled(descriptor, theirs);
 }
 
 }  // namespace

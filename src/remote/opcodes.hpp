@@ -25,7 +25,8 @@ enum class opcode : std::uint8_t {
   reply = 2,            ///< run, ask, the reply
   no_reply = 3,         ///< run, errc, numbers of the failed asks, 8 bytes each
   monitor = 4,          ///< run, actor: the sender has a ref to it
-  down = 5,             ///< run, run of the sender, actor of the sender: it has stopped
+  down = 5,             ///< run, run of the sender, actor of the sender: it has stopped.
+                        ///< If it has failed, errc and a text follow, which older nodes ignore.
   lookup = 6,           ///< ask of the sender, path, protocol, fingerprints of its messages
   resolved = 7,         ///< run, ask, actor of the sender
   unresolved = 8,       ///< run, ask, errc

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "casty/remote/detail/protocol_descriptor.hpp"
+#include "remote/twins.hpp"
 
 namespace casty::wire::detail {
 
@@ -81,7 +82,8 @@ step send(cell* self, const proxy_state& proxy, envelope* message) {
   const bool is_known = proxy.receiver->begin(writer, descriptor);
   descriptor.write(writer, casty::detail::payload_address(message));
   const byte_view bytes = writer.bytes().view();
-  if (!is_known) {
+  if (!is_known || (proxy.protocol->has_twins &&
+                    remote::refuses_twin(*proxy.refs->system(), *proxy.protocol, message->tag))) {
     proxy.refs->drop_message(bytes, errc::schema_mismatch);
     return step::unhandled;
   }

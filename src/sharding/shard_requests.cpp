@@ -249,8 +249,8 @@ void shard_requests::refused(std::uint64_t number, detail::failure_cause cause,
   }
 }
 
-void shard_requests::ended(std::uint64_t number, errc failure, const detail::ask_state* attempt,
-                           std::uint64_t epoch) {
+void shard_requests::ended(std::uint64_t number, errc failure, detail::failure_facts facts,
+                           const detail::ask_state* attempt, std::uint64_t epoch) {
   const auto found = open_.find(number);
   if (found == open_.end() || !found->second.attempt.is(attempt)) {
     if (failure == errc{}) {  // the caller has its failure already
@@ -258,19 +258,16 @@ void shard_requests::ended(std::uint64_t number, errc failure, const detail::ask
     }
     return;
   }
-  detail::failure_facts facts;
-  if (failure != errc{}) [[unlikely]] {
-    facts = detail::facts_of_ask(attempt, failure);
-    if (facts.cause == detail::failure_cause::stale_attempt ||
-        facts.cause == detail::failure_cause::stale_request) {
-      refused(number, facts.cause, epoch);
-      return;
-    }
+  if (facts.cause == detail::failure_cause::stale_attempt ||
+      facts.cause == detail::failure_cause::stale_request) [[unlikely]] {
+    refused(number, facts.cause, epoch);
+    return;
   }
   open_request& open = found->second;
   const bool has_failed = failure == errc::no_reply || failure == errc::start_failed;
   open.without_reply = has_failed ? open.without_reply + 1 : 0;
   const bool is_final = failure == errc{} || detail::traits_of(failure).ends_request ||
+                        facts.cause == detail::failure_cause::given ||
                         open.without_reply == without_reply_max ||
                         (failure == errc::overloaded && open.failures == 0);
   if (is_final) {

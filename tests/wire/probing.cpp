@@ -1,5 +1,7 @@
 #include "casty/wire/probing.hpp"
 
+#include <map>
+
 #include "casty/wire/archive.hpp"
 
 namespace probed_types {
@@ -20,5 +22,20 @@ struct Constructed : MemberSave {
 
 static_assert(readable_by_cereal<Complete> && readable_by_cereal<Constructed>);
 static_assert(!readable_by_cereal<MemberSave> && !readable_by_cereal<FreeSave>);
+
+// Like QMap, these have a `mapped_type`, but their elements are no pairs.
+template <class Value>
+class Table {
+ public:
+  using mapped_type = Value;
+};
+template <class Value>
+class SavedTable : public Table<Value> {};
+template <class Archive, class Value>
+void save(Archive& /*archive*/, const SavedTable<Value>& /*table*/) {}
+
+static_assert(!casty::wire::known_to_cereal<Table<int>>);
+static_assert(casty::wire::known_to_cereal<SavedTable<int>>);
+static_assert(casty::wire::known_to_cereal<std::map<int, int>>);
 
 }  // namespace probed_types

@@ -12,6 +12,8 @@
 
 namespace casty {
 
+struct terminated;
+
 namespace detail {
 
 // The reference-counted text of a path. It can outlive the actor.
@@ -94,6 +96,8 @@ class any_ref {
   explicit operator detail::actor_handle() const noexcept { return to_; }
 
  private:
+  friend terminated;
+
   detail::actor_handle to_;
   detail::path_text* known_;
 };

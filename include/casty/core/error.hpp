@@ -82,6 +82,8 @@ struct ask_failure {
 [[noreturn]] void throw_error(errc code);
 [[noreturn]] void throw_error(const ask_failure& failure);
 [[nodiscard]] error error_of(const ask_failure& failure);
+// The inverse of `error_of`.
+[[nodiscard]] ask_failure failure_with_text(const error& failure) noexcept;
 
 }  // namespace detail
 

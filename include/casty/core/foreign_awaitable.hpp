@@ -69,6 +69,13 @@ struct foreign_wait_start {
   std::int64_t time_ns;
 };
 
+// Calls `await_resume` of an awaiter, and destroys the result. A library may hand something over
+// when it resumes a handle, such as a lock, so this replaces the call of a task that has ended.
+struct result_disposal {
+  void* awaiter = nullptr;
+  void (*dispose)(void* awaiter) = nullptr;
+};
+
 // The part of a `foreign_awaiter` that does not depend on types.
 class foreign_slot {
  public:
@@ -81,8 +88,9 @@ class foreign_slot {
   [[nodiscard]] relay_handle begin(std::coroutine_handle<> task, task_promise_base& promise,
                                    const reply_operations& operations, bool is_cancellable);
   // Follows the library's `await_suspend`. Returns false if the task continues at once.
-  [[nodiscard]] bool suspend(bool is_handle_taken) noexcept;
-  void throw_if_destroyed() const;
+  [[nodiscard]] bool suspend(bool is_handle_taken, result_disposal disposal = {}) noexcept;
+  // Precedes the library's `await_resume`. Throws if the library has destroyed the handle.
+  void resume() const;
 
  private:
   foreign_wait* wait_ = nullptr;
@@ -131,7 +139,7 @@ class foreign_awaiter {
                       cancels_on_destruction<std::remove_cvref_t<awaiter_type>>);
       if (handle) {
         try {
-          return slot_.suspend(offer(handle));
+          return slot_.suspend(offer(handle), {this, &dispose});
         } catch (...) {
           (void)slot_.suspend(false);
           throw;
@@ -146,11 +154,15 @@ class foreign_awaiter {
   }
 
   decltype(auto) await_resume() {
-    slot_.throw_if_destroyed();
+    slot_.resume();
     return awaiter_.await_resume();
   }
 
  private:
+  static void dispose(void* self) {
+    (void)static_cast<foreign_awaiter*>(self)->awaiter_.await_resume();
+  }
+
   // Returns true if the library has taken the handle.
   template <class Handle>
   [[nodiscard]] bool offer(Handle handle) {
@@ -171,7 +183,7 @@ class foreign_awaiter {
   }
 
   awaiter_type awaiter_;
-  foreign_slot slot_;
+  foreign_slot slot_;  // last, because its destructor may use the awaiter
 };
 
 }  // namespace detail

@@ -117,6 +117,15 @@ struct handler_must_take_context_then_state_then : detail::diagnostic {
 };
 
 // diagnostic
+/// Diagnostic for a handler of `with_state` whose parameter has another type than the state.
+template <class Message, class State, class Parameter>
+struct handler_takes_another_state_than : detail::diagnostic {
+  static_assert(detail::is_free_of<handler_takes_another_state_than>,
+                "casty::behaviors::with_state: a handler takes another type than the first value "
+                "of the state has; write that value with its type, such as std::int64_t{0}");
+};
+
+// diagnostic
 /// Diagnostic for a handler outside of `on_command` that takes a `command_context`.
 template <class Message>
 struct command_context_is_only_for_on_command : detail::diagnostic {

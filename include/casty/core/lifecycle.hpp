@@ -6,6 +6,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "casty/core/detail/context_place.hpp"
 #include "casty/core/detail/interceptor.hpp"
 
 namespace casty {
@@ -42,7 +43,7 @@ class lifecycle_hook {
   lifecycle_hook(Function function)
       : call_([function = std::move(function)](detail::cell* self,
                                                const std::exception_ptr& failure) {
-          actor_context<Protocol> ctx(self);
+          auto& ctx = detail::context_in_extension<Protocol>(self);
           if constexpr (detail::plain_hook<Function, Protocol>) {
             if constexpr (std::is_invocable_v<const Function&>) {
               function();

@@ -53,14 +53,43 @@ struct permit_guard {
 [[nodiscard]] ask_state* block_until_permit(envelope* message, std::coroutine_handle<> waiting);
 void end_blocked_send(ask_state* offered) noexcept;
 // For senders that are not actors. Calls `then` once: with `errc{}` when the message is in the
-// mailbox, otherwise with the error. An exception from `then` is logged.
-void block_until_permit(envelope* message, void* callback,
-                        void (*then)(void* callback, errc failure));
+// mailbox, otherwise with the error. An exception from `then` is logged. Returns the argument for a
+// `waiting_send`.
+[[nodiscard]] ask_state* block_until_permit(envelope* message, void* callback,
+                                            void (*then)(void* callback, errc failure));
 // For any coroutine; `promise` is null for a guest. Sets either `blocked` or `slot`.
 void await_permit(envelope* message, std::coroutine_handle<> waiting, task_promise_base* promise,
                   ask_state*& blocked, guest_slot& slot);
 
 }  // namespace detail
+
+/// Can cancel a send that `pending_send::then_cancellable` has started. Destroying it does not
+/// cancel the send.
+///
+/// @thread  Any, one at a time.
+class waiting_send {
+ public:
+  waiting_send() noexcept = default;
+  // For the runtime.
+  explicit waiting_send(detail::ask_state* blocked, const detail::actor_handle& to) noexcept
+      : blocked_(blocked), to_(to) {}
+  waiting_send(waiting_send&& other) noexcept
+      : blocked_(std::exchange(other.blocked_, nullptr)), to_(other.to_) {}
+  waiting_send& operator=(waiting_send&& other) noexcept {
+    std::swap(blocked_, other.blocked_);
+    std::swap(to_, other.to_);
+    return *this;
+  }
+  ~waiting_send();
+
+  /// Ends the wait: this thread calls the callback with `mailbox_full`, and the message is not
+  /// sent. Returns false if the wait has already ended.
+  bool cancel() noexcept;
+
+ private:
+  detail::ask_state* blocked_ = nullptr;
+  detail::actor_handle to_;
+};
 
 /// A message that waits for capacity in a mailbox with backpressure: the result of `ref.send`.
 /// Coroutines await it; other code calls `then`.
@@ -125,20 +154,27 @@ class [[nodiscard]] pending_send {
   /// logged.
   template <class Callback>
   void then(Callback callback) && {
+    (void)std::move(*this).then_cancellable(std::move(callback));
+  }
+  /// Like `then`, but returns an object with which you can cancel the wait.
+  template <class Callback>
+  [[nodiscard]] waiting_send then_cancellable(Callback callback) && {
     if (await_ready()) {
       callback(errc{});
-      return;
+      return {};
     }
     detail::block_guard guard(detail::allocate_block(sizeof(Callback)), sizeof(Callback));
     ::new (guard.block) Callback(std::move(callback));
-    detail::block_until_permit(std::exchange(message_, nullptr),
-                               std::exchange(guard.block, nullptr), [](void* block, errc failure) {
-                                 const detail::block_guard memory(block, sizeof(Callback));
-                                 auto* stored = static_cast<Callback*>(block);
-                                 Callback call(std::move(*stored));
-                                 stored->~Callback();
-                                 call(failure);
-                               });
+    const auto call_once = [](void* block, errc failure) {
+      const detail::block_guard memory(block, sizeof(Callback));
+      auto* stored = static_cast<Callback*>(block);
+      Callback call(std::move(*stored));
+      stored->~Callback();
+      call(failure);
+    };
+    return waiting_send(detail::block_until_permit(std::exchange(message_, nullptr),
+                                                   std::exchange(guard.block, nullptr), call_once),
+                        to_);
   }
 
  private:

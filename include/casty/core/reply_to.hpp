@@ -2,18 +2,25 @@
 /// `reply_to`: the receiver of a reply, which is a waiting ask, an actor, or nothing.
 #pragma once
 
+#include <string_view>
 #include <type_traits>
 #include <utility>
 
 #include "casty/core/detail/ask_state.hpp"
 #include "casty/core/field_numbers.hpp"
 #include "casty/core/ref.hpp"
+#include "casty/core/result.hpp"
 
 namespace casty {
 
 namespace detail {
 
 struct reply_access;
+
+// True for a `result` that stands for a reply or its failure, and is not a reply itself.
+template <class Value, class Reply>
+concept is_result_of =
+    __is_same(std::remove_cvref_t<Value>, result<Reply>) && !std::is_convertible_v<Value, Reply>;
 
 }  // namespace detail
 
@@ -119,6 +126,35 @@ class reply_to {
   void tell(Owner&& owner) const {
     detail::warn<detail::view_of_temporary<Reply, Owner>>();
     tell(static_cast<Reply>(std::forward<Owner>(owner)));
+  }
+
+  /// Sends the value of a result, or fails the ask with its error. So an actor can pass on the
+  /// outcome of its own ask.
+  template <detail::is_result_of<Reply> Result>
+  void tell(Result&& outcome) const {
+    outcome ? tell(*std::forward<Result>(outcome)) : fail(outcome.exception());
+  }
+
+  /// Fails the ask with this code and text, in place of a reply. casty does not retry the request.
+  /// An actor that gets the replies as messages cannot get a failure, so for such a receiver the
+  /// failure becomes a dead letter, and is logged.
+  ///
+  /// @throws  `casty::error` with bad_argument if the code is `errc{}`.
+  void fail(errc code, std::string_view text = {}) const { fail(error(code, text)); }
+  void fail(const error& failure) const {
+    detail::check_failure(failure);
+    if (table_ == of_ask) {
+      table_ = spent;
+      detail::ask_state* const asker = block();
+      to_ = asker->home;
+      detail::give_failure(asker, failure);
+    } else if (table_ == spent) {
+      detail::refuse_reply(static_cast<detail::worker_inbox*>(to_),
+                           detail::reply_operations_of<Reply>);
+    } else if (table_ != nobody) {
+      detail::refuse_failure(static_cast<detail::cell*>(to_), generation_,
+                             detail::reply_operations_of<Reply>, failure);
+    }
   }
 
   /// True if the caller has waited for half of its timeout, or has timed out. An overloaded actor

@@ -213,6 +213,8 @@ inline constexpr bool takes_reply = std::is_invocable_v<Make&, any_reply>;
 template <class Make>
 using if_takes_reply = std::enable_if_t<takes_reply<Make>, int>;
 template <class Message, class Protocol>
+using if_whole_request = std::enable_if_t<accepts<Protocol, Message> && !takes_reply<Message>, int>;
+template <class Message, class Protocol>
 using if_can_ask = std::enable_if_t<can_ask<Message, Protocol>, int>;
 template <class Message, class Protocol>
 using if_no_request = std::enable_if_t<asks_no_request<Message, Protocol>, int>;

@@ -19,6 +19,12 @@ class [[nodiscard]] result {
   result(Value value) noexcept(std::is_nothrow_move_constructible_v<Value>)
       : value_(std::move(value)), has_value_(true) {}
   result(errc code) noexcept : error_{code}, has_value_(false) {}
+  /// Keeps the text, too: `return casty::error(errc::bad_argument, "row 9 does not exist");`.
+  /// A result allocates nothing, so the process keeps the last 256 of these texts, and cuts long
+  /// ones. An older result still has its code.
+  template <class Error>
+    requires(std::is_same_v<Error, casty::error> && !std::is_convertible_v<Error, Value>)
+  result(const Error& failure) noexcept : result(detail::failure_with_text(failure)) {}
   // For the runtime. The error text names the ask.
   result(const detail::ask_failure& failure) noexcept : error_(failure), has_value_(false) {}
 

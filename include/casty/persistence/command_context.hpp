@@ -19,6 +19,7 @@
 #include "casty/persistence/detail/stored_message.hpp"
 #include "casty/persistence/verdict.hpp"
 #include "casty/runtime/context.hpp"
+#include "casty/wire/detail/twins.hpp"
 
 namespace casty {
 
@@ -92,15 +93,6 @@ bool cancel_reminder(command_draft& draft, std::string_view key);
 void add_delivery(command_draft& draft, std::string type, std::string id, stored_message&& message);
 [[nodiscard]] std::size_t count_deliveries(command_draft& draft);
 
-template <class Action>
-[[nodiscard]] shared_function<void()> as_action(Action action) {
-  struct call {
-    mutable Action function;
-    void operator()() const { (void)function(); }
-  };
-  return shared_function<void()>(call{std::move(action)});
-}
-
 [[nodiscard]] inline std::chrono::sys_time<std::chrono::milliseconds> time_point_of(
     entity_base& entity) noexcept {
   constexpr std::int64_t nanoseconds_in_unit = 1'000'000;
@@ -170,6 +162,7 @@ class actor_reminders {
     } else if constexpr (!wire::detail::storable<Message>) {
       decltype(explain(detail::complaint_of_stored<Message>{}))::see();
     } else {
+      wire::detail::warn_of_twin<Message>(messages_of<Protocol>{});
       detail::set_reminder(detail::draft_of(*entity_), key, detail::store_message(message),
                            since_1970, interval);
     }
@@ -201,6 +194,7 @@ class entity_outbox {
     } else if constexpr (!route::template can_store<Message>()) {
       decltype(explain(detail::complaint_of_stored<Message>{}))::see();
     } else {
+      wire::detail::warn_of_twin<Message>(messages_of<Protocol>{});
       detail::add_delivery(detail::draft_of(*entity_), route::type_of(to), to.id(),
                            route::template store<Message>(std::forward<Fields>(fields)...));
     }
@@ -240,8 +234,9 @@ class command_context : public actor_context<Protocol> {
   }
   [[nodiscard]] entity_outbox outbox() const noexcept { return entity_outbox(entity_); }
 
-  /// Calls `action` after the commit and the replies: at most once, and never in a recovery. The
-  /// message may be destroyed by then, so capture copies. An exception from it is logged.
+  /// Calls `action` after the commit and the replies: at most once, and never in a recovery. It may
+  /// refer to the context, and to a message that the handler takes by reference. An exception from
+  /// it is logged.
   template <std::invocable Action>
   void after_commit(Action action) const {
     detail::add_after_commit(detail::draft_of(*entity_), detail::as_action(std::move(action)));

@@ -52,7 +52,8 @@ class short_entity;
 /// would leave before the commit.
 ///
 /// @tparam Events  The protocol of `on_event`.
-/// @thread         Only the thread of the entity, during the handler.
+/// @thread         Only the thread of the entity. After the handler, as in `after_commit`, the
+///                 functions that belong to a commit throw `casty::error` with bad_argument.
 template <class Protocol, class Events>
 class entity_context {
  public:
@@ -69,6 +70,9 @@ class entity_context {
     if constexpr (!accepts<Events, Event>) {
       event_is_not_in_the_protocol<Event, Events>::see();
     } else if constexpr (wire::detail::storable<Event>) {  // `behaviors::entity` has the error
+      if (records_ == nullptr) [[unlikely]] {
+        detail::throw_outside_of_handler();
+      }
       if (records_->empty()) {
         detail::reserve_records(*records_, 2);
       }
@@ -134,7 +138,7 @@ class entity_context {
   }
 
   detail::entity_base* entity_;
-  std::vector<stored_value>* records_;
+  std::vector<stored_value>* records_;  // null after the handler
 };
 
 }  // namespace casty

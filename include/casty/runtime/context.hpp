@@ -7,9 +7,11 @@
 #include <utility>
 
 #include "casty/core/behavior.hpp"
+#include "casty/core/detail/shared_function.hpp"
 #include "casty/core/terminated.hpp"
 #include "casty/meta/copyable.hpp"
 #include "casty/runtime/ask.hpp"
+#include "casty/runtime/children.hpp"
 #include "casty/runtime/detail/fan_out_entry.hpp"
 #include "casty/runtime/detail/mapped_pipe.hpp"
 #include "casty/runtime/detail/stash.hpp"
@@ -27,37 +29,12 @@ namespace detail {
 [[nodiscard]] inline actor_handle self_of(const cell* actor) noexcept {
   const auto* head = reinterpret_cast<const cell_head*>(actor);
   return {const_cast<cell*>(actor), __atomic_load_n(&head->generation, __ATOMIC_RELAXED),
-          head->permits != 0 ? may_be_full : 0};
+          static_cast<std::int32_t>(head->permits) > 0 ? may_be_full : 0};
 }
 [[nodiscard]] system_services* system_of(cell* actor) noexcept;
 [[nodiscard]] actor_system& facade_of(cell* actor) noexcept;
 [[nodiscard]] actor_handle spawn_child(cell* parent, behavior_base&& first, std::string_view name,
                                        const spawn_options& options);
-struct child_list;
-// A position in the children of an actor; by default the end. It lists them at its first use, so a
-// comparison of the first position with the end takes constant time.
-class child_cursor {
- public:
-  child_cursor() noexcept = default;
-  explicit child_cursor(const cell* parent) noexcept;
-  child_cursor(const child_cursor& other) noexcept;
-  child_cursor& operator=(child_cursor other) noexcept;
-  ~child_cursor();
-
-  [[nodiscard]] actor_handle child() const;
-  void advance();
-  friend bool operator==(const child_cursor& left, const child_cursor& right) noexcept {
-    return left.parent_ == right.parent_ && left.at_ == right.at_;
-  }
-
- private:
-  [[nodiscard]] const child_list& list() const;
-
-  const cell* parent_ = nullptr;
-  actor_handle any_child_;  // stands in if all children stop before they are listed
-  mutable child_list* list_ = nullptr;
-  std::uint32_t at_ = 0;
-};
 void request_stop(const actor_handle& actor) noexcept;
 // Stops an actor if it is idle after the messages that are in its mailbox now. An idle actor has no
 // queued or stashed messages, does not wait for a reply, and has only idle children.
@@ -70,6 +47,8 @@ void stop_when_idle(const actor_handle& actor, envelope* busy, envelope* idle);
 // `ended` is not null, the path of `watched` is stored in this ref of the message.
 void watch(cell* watcher, const actor_handle& watched, envelope* end, any_ref* ended);
 void unwatch(cell* watcher, const actor_handle& watched);
+void add_exit_action(cell* actor, shared_function<void()> action);
+[[nodiscard]] duration time_of(const cell* actor) noexcept;
 
 }  // namespace detail
 
@@ -77,35 +56,8 @@ template <class Protocol>
 class actor_reminders;
 class entity_outbox;
 
-/// The running children of an actor, beginning with the youngest. Children may be spawned and
-/// stopped during the iteration, and a coroutine may wait in it. It does not visit new children.
-class child_range {
- public:
-  class iterator {
-   public:
-    explicit iterator(const detail::child_cursor& place) noexcept : place_(place) {}
-    [[nodiscard]] any_ref operator*() const noexcept { return any_ref(place_.child()); }
-    iterator& operator++() noexcept {
-      place_.advance();
-      return *this;
-    }
-    friend bool operator==(const iterator&, const iterator&) noexcept = default;
-
-   private:
-    detail::child_cursor place_;
-  };
-
-  explicit child_range(const detail::cell* parent) noexcept : parent_(parent) {}
-  [[nodiscard]] iterator begin() const noexcept { return iterator(detail::child_cursor(parent_)); }
-  [[nodiscard]] iterator end() const noexcept { return iterator(detail::child_cursor()); }
-
- private:
-  const detail::cell* parent_;
-};
-
 /// Gives an actor access to itself and to its system. Handlers receive it as `ctx`. It is valid
-/// during the call of the handler. It is valid until the actor stops in a `setup`, in a coroutine,
-/// and in a handler that returns a behavior or a state.
+/// until the actor stops, so behaviors and mappers may capture it by reference.
 ///
 /// @thread  Only the thread of the actor.
 template <class Protocol>
@@ -131,6 +83,16 @@ class actor_context {
                          const spawn_options& options = {}) {
     return detail::ref_access::make<Child>(
         detail::spawn_child(actor_, std::move(child), name, options));
+  }
+  /// The same without a name: `spawn(child, {.mailbox = {.capacity = 100}})`.
+  template <class Child>
+  actor_ref<Child> spawn(behavior<Child> child, const spawn_options& options) {
+    return spawn(std::move(child), std::string_view(), options);
+  }
+  // Without it, `spawn(child, {})` would be ambiguous.
+  template <class Child>
+  actor_ref<Child> spawn(behavior<Child> child, const char (& /*no_name*/)[1]) {
+    return spawn(std::move(child));
   }
 
   [[nodiscard]] child_range children() const noexcept { return child_range(actor_); }
@@ -217,6 +179,9 @@ class actor_context {
   template <class RequestNotInProtocol, template <class> class Ref, class Other, class... Fields,
             detail::if_foreign<RequestNotInProtocol, Other> = 0>
   detail::refused<pending, RequestNotInProtocol> ask(const Ref<Other>& ref, Fields&&...) = delete;
+  template <template <class> class Ref, class Other, class Request,
+            detail::if_whole_request<Request, Other> = 0>
+  detail::refused<pending, Request> ask(const Ref<Other>&, Request) = delete;  // ask<Request>(ref)
 
   /// Asks each of `refs`, and gathers all results: see `actor_system::ask_all`.
   template <class Message, class Refs = detail::narrowed_refs<Message>, class... Fields>
@@ -289,10 +254,12 @@ class actor_context {
     detail::pipe_with_key(actor_, key, ask, detail::make_pipe<Protocol, Reply>(std::move(mapper)));
   }
   /// Destroys the mapper of a pipe, so that no message comes, even if the reply has arrived.
-  /// Returns false if no pipe has this key. A pipe has its key until its mapper is called.
+  /// Returns false if no pipe has this key. A pipe has its key until its mapper is called, and
+  /// while its message is stashed.
   bool cancel_pipe(std::string_view key) noexcept { return detail::cancel_pipe(actor_, key); }
 
-  /// Stores a message for later. The capacity of the mailbox does not limit the stash.
+  /// Stores a message for later. The capacity of the mailbox does not limit the stash. The message
+  /// of a timer, pipe or watch is dropped if a later handler cancels that, or if its owner ends.
   template <class Message, class Bare = std::remove_cvref_t<Message>>
     requires accepts<Protocol, Bare>
   void stash(Message&& message) {
@@ -314,6 +281,21 @@ class actor_context {
   void unstash(std::size_t count) noexcept { detail::unstash(actor_, count); }
   /// The number of messages in the stash, in constant time.
   [[nodiscard]] std::size_t stashed() const noexcept { return detail::stash_size(actor_); }
+
+  /// Calls `action` when the current `behaviors::state` ends: before the next behavior begins, and
+  /// also at a restart or stop. The state's children have stopped by then, and its data still
+  /// exists. Later actions run first. An exception is a failure of the actor; during a restart or
+  /// stop, it is only logged.
+  ///
+  /// @throws  `casty::error` with bad_behavior if the actor is in no `behaviors::state`.
+  template <class Action>
+    requires std::is_invocable_v<Action&>
+  void on_exit(Action action) {
+    detail::add_exit_action(actor_, detail::as_action(std::move(action)));
+  }
+
+  /// The monotonic time of the system, since an arbitrary moment. It is virtual in tests.
+  [[nodiscard]] duration now() const noexcept { return detail::time_of(actor_); }
 
   /// Timers that send messages to this actor.
   [[nodiscard]] actor_timers<Protocol> timers() const noexcept {

@@ -19,6 +19,8 @@ struct local_worker_state;
 
 /// The callback that `wake` posts to an event loop. It calls `local_worker::run_for` with the
 /// budget of the options. It may outlive the worker and the system, and then does nothing.
+///
+/// It never throws. On a wrong thread, it logs that, and the system calls `wake` again later.
 class local_run {
  public:
   // For the runtime.

@@ -104,14 +104,24 @@ class actor_system {
     }
     return detail::ref_access::make<Protocol>(made);
   }
-  /// The same without a name: `spawn(first)`, or `spawn(first, {}, options)`. No other node can
-  /// look up the actor, so casty does not examine whether its messages can be serialized.
+  /// The same without a name. No other node can look up the actor, so casty does not examine
+  /// whether its messages can be serialized.
   template <class Protocol>
   actor_ref<Protocol> spawn(behavior<Protocol> first, const char (& /*no_name*/)[1] = "",
                             const spawn_options& options = {}) {
     return detail::ref_access::make<Protocol>(
         detail::spawn_top(services_, std::move(first), {}, options));
   }
+
+  /// The same with options: `spawn(first, {.mailbox = {.capacity = 100}})`.
+  template <class Protocol>
+  actor_ref<Protocol> spawn(behavior<Protocol> first, const spawn_options& options) {
+    return spawn(std::move(first), "", options);
+  }
+
+  /// Completes when the actor has stopped, like a watch: `system.when_stopped(job).get()`. The
+  /// future has no timeout, unless `within` sets one.
+  [[nodiscard]] future<terminated> when_stopped(const any_ref& actor);
 
   /// Stops an actor, like `actor_context::stop`.
   template <class Protocol>
@@ -150,6 +160,9 @@ class actor_system {
   template <class RequestNotInProtocol, template <class> class Ref, class Protocol, class... Fields,
             detail::if_foreign<RequestNotInProtocol, Protocol> = 0>
   detail::refused<future, RequestNotInProtocol> ask(const Ref<Protocol>& ref, Fields&&...) = delete;
+  template <template <class> class Ref, class Other, class Request,
+            detail::if_whole_request<Request, Other> = 0>
+  detail::refused<future, Request> ask(const Ref<Other>&, Request) = delete;  // ask<Request>(ref)
 
   /// Asks each of `refs` with a copy of `fields`, and with one deadline. The future has a
   /// `std::vector` with one `result` for each target, in their order. At the deadline, the targets
@@ -267,7 +280,7 @@ class actor_system {
   bool terminate(duration deadline = duration::seconds(10));
 
   /// Waits for SIGINT or SIGTERM, then terminates the system within its shutdown deadline. For
-  /// servers. Also returns if another thread terminates the system.
+  /// servers. Also returns after `request_termination`, or if another thread terminates the system.
   ///
   /// During the termination, SIGTERM has no effect, and SIGINT ends the process. A signal that is
   /// repeated within 100 ms counts once.
@@ -277,6 +290,9 @@ class actor_system {
   ///           memory, which the other nodes have failed to take.
   /// @throws   `casty::error` with bad_argument if the system runs on a platform of the caller.
   bool run_until_signal();
+  /// Has the effect of SIGTERM on `run_until_signal`, also if that call comes later. It does not
+  /// wait, so a handler can end its program: `ctx.system().request_termination()`.
+  void request_termination() noexcept;
 
   [[nodiscard]] casty::event_stream event_stream() noexcept {
     return casty::event_stream(services_);

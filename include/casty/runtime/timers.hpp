@@ -80,9 +80,10 @@ void set_timer_again(Owner* owner, std::string_view key, const actor_ref<Protoco
 
 }  // namespace detail
 
-/// The timers of an actor, identified by keys. They end when the actor stops or restarts. Setting a
-/// timer replaces an earlier one with the same key; its message is dropped if the actor has not
-/// taken it yet.
+/// The timers of an actor, identified by keys. They end with their `behaviors::state`, or else when
+/// the actor stops or restarts. The message of a timer that has ended is dropped if it waits in
+/// the mailbox or the stash. Setting a timer replaces an earlier one with the same key, whose
+/// message is dropped if the actor has not taken it yet.
 ///
 /// @thread  Only the thread of the actor.
 /// @cost    O(log n) to set or cancel one of n timers; a waiting timer costs nothing.

@@ -70,6 +70,26 @@ inline constexpr bool is_archive_helper<Helper<Archive, Rest...>> = true;
 template <class Value>  // which may be such a helper
 inline constexpr bool is_archive_helper<cereal::NameValuePair<Value>> = true;
 
+// cereal has a `save` for each class template with a `mapped_type`. This one has the same
+// parameters, so a call is ambiguous unless the type has a better function of its own.
+namespace any_map {
+
+template <class Archive, template <class...> class Map, class... Arguments,
+          class = typename Map<Arguments...>::mapped_type>
+void save(Archive& archive, const Map<Arguments...>& map);
+
+template <class Type>
+concept has_own_save =
+    requires(probing::output& archive, const Type& value) { save(archive, value); };
+
+}  // namespace any_map
+
+/// A type like `QMap`, for which only cereal's function for maps exists, and would not compile.
+template <class Type>
+concept is_mistaken_for_map = requires {
+  typename Type::mapped_type;
+} && !requires(const Type& map) { (*map.begin()).second; } && !any_map::has_own_save<Type>;
+
 }  // namespace detail
 
 /// A type that cereal can write, through functions of the type or through those of cereal.
@@ -78,7 +98,8 @@ concept known_to_cereal =
     detail::is_archive_helper<Type> ||
     // Not `has_free_save`: after a failed lookup, clang would also try the `save` of this
     // namespace, which depends on this concept. clang 22 caches the wrong result of that recursion.
-    ((cereal::traits::has_non_member_save<Type, probing::output>::value ||
+    (((cereal::traits::has_non_member_save<Type, probing::output>::value &&
+       !detail::is_mistaken_for_map<Type>) ||
       detail::has_other_writer<probing::output, Type> ||
       cereal::traits::is_specialized<Type, probing::output>::value) &&
      cereal::traits::is_output_serializable<Type, probing::output>::value);

@@ -309,7 +309,14 @@ task<behavior_base> command_batch::run_waiting(void* message, const command_hand
     }
   }
   auto concluding = with_frame(conclude(made));
-  co_return co_await concluding;
+  behavior_base next = co_await concluding;
+  if (has_new_actions_ && stored == nullptr && (actor()->flags & waiting) != 0) {
+    // The worker gets an empty envelope, which it destroys in place of the command.
+    envelope*& command = actor()->rare->waiting.message;
+    (void)keep_command(std::exchange(
+        command, seal_with<nothing>(handle_of(actor()), command->tag, [](void* /*storage*/) {})));
+  }
+  co_return std::move(next);
 }
 
 // False if the ask was skipped: its caller may give up while the entity waits for a place.
@@ -385,8 +392,12 @@ task<behavior_base> command_batch::join_and_write(decision& made) {
     if (!steps.awaits_append) {
       end_write(steps.append.await_resume(), replies_, steps.is_traced);
     }
-  } else if (!steps.writes && is_open() && !ends_->behind_mailbox.is_queued()) {
-    ends_->behind_mailbox.queue_last(make_end());
+  } else if (!steps.writes && is_open()) {
+    has_new_actions_ = made.draft != nullptr && !made.draft->actions().empty() &&
+                       made.next.as_outcome() == outcome::same;
+    if (!ends_->behind_mailbox.is_queued()) {
+      ends_->behind_mailbox.queue_last(make_end());
+    }
   }
   if (steps.awaits_append || steps.writes || steps.erases || made.next.operations() != nullptr ||
       made.next.as_outcome() != outcome::same || (!is_open() && state_->is_snapshot_due())) {
@@ -489,6 +500,7 @@ task<std::uint64_t> command_batch::prepare_write(held_replies& replies) {
 [[gnu::always_inline]] inline command_batch::open_append command_batch::begin_write(
     std::uint64_t epoch) {
   commands_ = 0;
+  has_new_actions_ = false;
   state_->count_bytes(std::exchange(bytes_, 0));
   try {
     std::vector<stored_value> records = std::move(records_);
@@ -550,7 +562,7 @@ command_draft& command_batch::draft() {
     return *running;
   }
   if (may_draft_ == nullptr) {
-    throw error(errc::bad_argument, "a command_context is only valid during its handler");
+    throw_outside_of_handler();
   }
   may_draft_->own_draft = std::make_unique<command_draft>(state_->messages().new_draft());
   may_draft_->draft = may_draft_->own_draft.get();

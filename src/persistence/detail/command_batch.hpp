@@ -14,6 +14,7 @@
 #include "persistence/detail/entity_state.hpp"
 #include "runtime/actor/reminder.hpp"
 #include "runtime/messaging/held_replies.hpp"
+#include "runtime/state/system_message.hpp"
 
 namespace casty::detail {
 
@@ -63,6 +64,20 @@ class command_batch {
   /// an entity in memory a fifth of its instructions.
   [[nodiscard]] task<behavior_base> run(void* message, const command_handler& handler,
                                         stored_command* stored = nullptr);
+  /// Call one of them after `run`. If the command has left actions that wait for the write, its
+  /// message lives until they have run. The first function then returns true.
+  [[nodiscard]] bool keep_command(envelope* command) {
+    if (!has_new_actions_) [[likely]] {
+      return false;
+    }
+    keep_message({command, [](envelope* kept) { discard(kept); }});
+    return true;
+  }
+  void keep_message(std::shared_ptr<void> message) {
+    if (std::exchange(has_new_actions_, false)) {
+      state_->messages().add_action(shared_function<void()>([kept = std::move(message)] {}));
+    }
+  }
   /// Writes an open batch, and sends its replies.
   [[nodiscard]] task<void> write();
   /// Like `write`, and also for the records that `entity_messages` has got without a command.
@@ -139,6 +154,7 @@ class command_batch {
   std::uint32_t commands_ = 0;
   std::uint32_t bytes_ = 0;  // a command counts with `full_bytes` at most
   bool is_sharded_;
+  bool has_new_actions_ = false;  // of the last command, whose message is not kept yet
 };
 
 /// Lets a coroutine await the result of `command_batch::run`.

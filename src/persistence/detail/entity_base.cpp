@@ -1,5 +1,6 @@
 #include "casty/persistence/detail/entity_base.hpp"
 
+#include <array>
 #include <memory>
 #include <string>
 #include <utility>
@@ -28,6 +29,7 @@ struct entity_core {
   entity_state state;
   command_batch batch;
   std::unique_ptr<work_queue> work;  // from the first call on
+  std::array<void*, 2> context = {};
 };
 
 namespace {
@@ -43,6 +45,10 @@ void refuse_empty_batches(std::string_view entity) {
   throw error(errc::bad_argument,
               "'" + std::string(entity) +
                   "': commands_per_write is 0; use 1 for one write per command, or more");
+}
+
+void throw_outside_of_handler() {
+  throw error(errc::bad_argument, "a command_context is only valid during its handler");
 }
 
 stored_value encode_state(const stored_type& type, const wire::detail::value_kind& kind,
@@ -104,6 +110,10 @@ task<behavior_base> entity_base::serve(const entity_call& message) {
 }
 
 bool entity_base::has_open_batch() const noexcept { return core_->batch.is_open(); }
+
+bool entity_base::keeps_command(envelope* command) { return core_->batch.keep_command(command); }
+
+void* entity_base::context_storage() const noexcept { return core_->context.data(); }
 
 void entity_base::write_batch_before(envelope* command) { core_->batch.write_before(command); }
 

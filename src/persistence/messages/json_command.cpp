@@ -32,6 +32,11 @@ std::size_t position_of_command(std::span<const wire::detail::named_value> comma
       continue;
     }
     if (name == full_name) {
+      const auto is_called_so = [name](const auto& each) { return each.label->name == name; };
+      if (std::ranges::count_if(commands, is_called_so) > 1) {
+        throw error(errc::schema_mismatch, "several messages are called " + quoted_name(name) +
+                                               "; give each one its own name in casty::schema");
+      }
       return at;
     }
     choices.append(choices.empty() ? "" : ", ").append(commands[at].names->label);

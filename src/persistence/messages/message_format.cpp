@@ -1,5 +1,9 @@
 #include "persistence/messages/message_format.hpp"
 
+#include <algorithm>
+
+#include <boost/container/small_vector.hpp>
+
 #include "casty/persistence/command_context.hpp"
 
 namespace casty::detail {
@@ -78,12 +82,42 @@ bool is_erased_event(const stored_value& event) {
   return event.type.label().name == wire::name_of<entity_erased>;
 }
 
+namespace {
+
+using reader_positions = boost::container::small_vector<std::size_t, 2>;
+
+// Messages of a protocol may share their name. Then the one with the stored fields is meant.
+[[nodiscard]] std::size_t choose_by_fields(message_readers readers, const reader_positions& named,
+                                           const wire::type_label& stored) {
+  const auto has_fields = [&](std::size_t at) {
+    const wire::type_label& label = *readers[at].label;
+    return label.version == stored.version && label.description == stored.description;
+  };
+  if (std::ranges::count_if(named, has_fields) == 1) {
+    return *std::ranges::find_if(named, has_fields);
+  }
+  std::string types;
+  for (const std::size_t each : named) {
+    types.append(types.empty() ? "" : " or ").append(readers[each].type);
+  }
+  throw error(errc::schema_mismatch, "the message " + std::string(stored.name) + " could be " +
+                                         types + "; give each one its own name in casty::schema");
+}
+
+}  // namespace
+
 decoded_message read_message(message_readers readers, const stored_message& stored) {
   for (const auto test : {&message_reader::is_titled, &message_reader::accept_title}) {
+    reader_positions named;
     for (std::size_t at = 0; at < readers.size(); ++at) {
       if (readers[at].read != nullptr && (readers[at].*test)(stored.name)) {
-        return {at, {readers[at].read(stored), readers[at].destroy}};
+        named.push_back(at);
       }
+    }
+    if (!named.empty()) {
+      const std::size_t at =
+          named.size() == 1 ? named.front() : choose_by_fields(readers, named, stored.label());
+      return {at, {readers[at].read(stored), readers[at].destroy}};
     }
   }
   throw error(errc::unknown_type,

@@ -135,6 +135,7 @@ task<journal_status> work_turn::handle(message_readers readers, const stored_mes
     auto running = with_frame(batch_->run(
         decoded->message.get(), state_->entity().commands().handlers[decoded->position], &stored));
     next_ = co_await running;
+    batch_->keep_message(std::move(decoded->message));
   }
   if (message.trace_bytes() != 0) [[unlikely]] {
     end_inner_span(actor(), stored.failure.detail);

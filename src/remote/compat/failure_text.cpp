@@ -53,6 +53,9 @@ sent_failure failure_for_older_peer(std::uint16_t version, sent_failure failure)
   if (facts.cause == failure_cause::stale_attempt || facts.cause == failure_cause::stale_request) {
     return {facts.cause == failure_cause::stale_attempt ? errc::conflict : errc::bad_argument};
   }
+  if (facts.cause == failure_cause::given) {
+    failure.code = errc::no_reply;  // the peer would draw conclusions from another code
+  }
   if (facts.cause == failure_cause::key_limit) {
     failure.reason.append(key_expiry_words).append(std::to_string(facts.retry_after_seconds));
     failure.reason += " s";

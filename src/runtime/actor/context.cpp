@@ -15,6 +15,8 @@ actor_system& facade_of(cell*) noexcept {
   return *std::launder(reinterpret_cast<actor_system*>(worker::current()->system.facade));
 }
 
+duration time_of(const cell*) noexcept { return worker::current()->system.now(); }
+
 void become_entity(cell* actor, std::shared_ptr<const fencing_token> token, entity_traits traits) {
   rare_data& rare = rare_data_of(actor);
   rare.is_recovering = false;

@@ -1,10 +1,13 @@
 #include "runtime/actor/death_watch.hpp"
 
 #include <utility>
+#include <vector>
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
 #include "casty/runtime/context.hpp"
+#include "runtime/messaging/ask.hpp"
+#include "runtime/messaging/stashed_results.hpp"
 #include "runtime/services/effect_sink.hpp"
 #include "runtime/services/event_bus.hpp"
 #include "runtime/services/system_services.hpp"
@@ -15,6 +18,7 @@ struct watch_entry {
   const envelope* end;  // the message for the watcher; an earlier watch had another one
   envelope* record;     // in the list of the watched actor; only that actor's worker may read it
   bool is_child;
+  work_stamp stamp : 56;
 };
 
 // Open addressing, because a table with nodes was the largest cost in `bench_terminated`.
@@ -44,7 +48,44 @@ namespace {
   return target.actor != nullptr ? target : actor_handle{watcher, 0, 0};
 }
 
+void remove_watch(cell* watcher, const actor_handle& watched) {
+  const auto found = watcher->rare->watched->find(actor_key_of(watched));
+  if (found == watcher->rare->watched->end()) {
+    return;
+  }
+  post(make_system_message<watch_undone>(system_message::unwatch, watched, found->second.record));
+  watcher->rare->watched->erase(found);
+  if (effect_sink* sink = sink_of(worker::current()->system, handle_of(watcher))) {
+    sink->on_unwatch(watched);
+  }
+}
+
+// The message of a record without a watcher.
+struct awaited_stop {
+  terminated notice;
+  reply_to<terminated> waiter;
+};
+
+// A program that polls `when_stopped` with a timeout must not fill the list of the actor.
+[[nodiscard]] bool is_abandoned(const watch_record& record) noexcept {
+  return record.event_stream == nullptr && record.watcher.actor == nullptr &&
+         is_future_abandoned(reply_access::ask_of(payload_of<awaited_stop>(record.end).waiter));
+}
+
+// An actor can fail before the watch of its parent has reached it.
+void add_recent_failure(const watch_record& record) noexcept {
+  std::exception_ptr failure =
+      worker::current()->system.recent_failures.find(actor_key_of(record.watched));
+  if (failure != nullptr && record.ended != nullptr) {
+    path_text* const path = path_of(record.watched);
+    set_failure(path, std::move(failure));
+    *record.ended = any_ref(record.watched, path);
+  }
+}
+
 }  // namespace
+
+struct when_stopped {};  // names the wait in errors
 
 watch_record::~watch_record() {
   if (end != nullptr) {
@@ -62,11 +103,15 @@ void watch(cell* watcher, const actor_handle& target, envelope* end, any_ref* en
   envelope* record = make_system_message<watch_record>(system_message::watch, watched,
                                                        handle_of(watcher), watched, end, ended);
   const bool is_child = __atomic_load_n(&watched.actor->parent, __ATOMIC_ACQUIRE) == watcher;
-  if (!watch_table_of(watcher)
-           .emplace(actor_key_of(watched), watch_entry{end, record, is_child})
-           .second) {
+  const auto [entry, is_new] =
+      watch_table_of(watcher).emplace(actor_key_of(watched), watch_entry{end, record, is_child, 0});
+  if (!is_new) {
+    entry->second.stamp = renew_stamp(watcher, work_kind::watch, entry->second.stamp) & stamp_mask;
     discard(record);
     return;
+  }
+  if (watcher->rare->states != nullptr) [[unlikely]] {
+    entry->second.stamp = stamp_new_work(watcher, work_kind::watch) & stamp_mask;
   }
   if (effect_sink* sink = sink_of(worker::current()->system, handle_of(watcher))) {
     sink->on_watch(watched);
@@ -82,15 +127,67 @@ void unwatch(cell* watcher, const actor_handle& target) {
   if (watcher->rare == nullptr || watcher->rare->watched == nullptr) {
     return;
   }
-  const auto found = watcher->rare->watched->find(actor_key_of(watched));
-  if (found == watcher->rare->watched->end()) {
+  remove_watch(watcher, watched);
+  if (has_stashed_results(watcher)) {
+    (void)drop_stashed_results(watcher, [&watched](const work_origin& each) {
+      return each.kind == work_kind::watch && each.watched == actor_key_of(watched);
+    });
+  }
+}
+
+void end_watches(cell* watcher, const ending_work& ending) noexcept {
+  if (watcher->rare->watched == nullptr) {
     return;
   }
-  post(make_system_message<watch_undone>(system_message::unwatch, watched, found->second.record));
-  watcher->rare->watched->erase(found);
-  if (effect_sink* sink = sink_of(worker::current()->system, handle_of(watcher))) {
-    sink->on_unwatch(watched);
+  const auto& children = watcher->rare->states->children;
+  std::vector<actor_handle> ended;
+  for (const auto& [actor, watch] : *watcher->rare->watched) {
+    const actor_handle watched{const_cast<cell*>(actor.actor), actor.generation, 0};
+    const auto child = watch.is_child ? children.find(ref_identity(watched)) : children.end();
+    const bool is_kept_child = child != children.end() && !ending.includes(child->second.stamp);
+    if (ending.includes_watch(watch.stamp, watch.is_child && !is_kept_child)) {
+      ended.push_back(watched);
+    }
   }
+  for (const actor_handle& each : ended) {
+    remove_watch(watcher, each);
+  }
+}
+
+ask_state* watch_with_future(system_services& system, const actor_handle& watched) {
+  ask_state* const block = open_future(
+      *system.first_inbox, reply_operations_of<terminated, when_stopped>, duration::max());
+  block->head.tag = pack_timeout(duration::max());
+  ask_handle asked(block);
+  awaited_stop awaited{terminated{any_ref(watched)}, reply_access::make<terminated>(block)};
+  if (watched.actor == nullptr) {  // the target of some dead letters
+    awaited.waiter.tell(awaited.notice);
+    return asked.release();
+  }
+  envelope* const end = seal_with<awaited_stop>(
+      {}, 0, [&awaited](void* storage) { ::new (storage) awaited_stop(std::move(awaited)); });
+  post(make_system_message<watch_record>(system_message::watch, watched, actor_handle(), watched,
+                                         end, &payload_of<awaited_stop>(end).notice.ref));
+  if (node_link* const node = system.node.load(std::memory_order_acquire)) {
+    node->watched(watched);
+  }
+  return asked.release();
+}
+
+void stop_with_failure(const actor_handle& actor, const std::exception_ptr& failure) noexcept {
+  struct failure_note : worker_call {
+    std::exception_ptr failure;
+  };
+  const auto keep = [](worker& /*worker*/, cell* proxy, worker_call& call) {
+    if ((proxy->flags & ending) == 0) {
+      rare_data_of(proxy).failure = static_cast<failure_note&>(call).failure;
+    }
+  };
+  if (failure != nullptr) {
+    post(
+        make_system_message<failure_note>(system_message::call, actor, worker_call{keep}, failure));
+  }
+  request_stop(actor);
 }
 
 void end_watch_early(const watch_undone& undone) noexcept {
@@ -124,10 +221,14 @@ void unwatch_children(cell* watcher) noexcept {
 void begin_watch(envelope* message) noexcept {
   cell* actor = message->actor;
   if (load(actor->generation) != message->generation) {
+    add_recent_failure(payload_of<watch_record>(message));
     send_back(message);
     return;
   }
   envelope*& first = rare_data_of(actor).watchers;
+  while (first != nullptr && is_abandoned(payload_of<watch_record>(first))) {
+    end_watch_early({first});
+  }
   message->next = first;
   if (first != nullptr) {
     payload_of<watch_record>(first).link = &message->next;
@@ -140,6 +241,12 @@ void send_back(envelope* message) noexcept {
   const auto& record = payload_of<watch_record>(message);
   if (record.event_stream != nullptr) {
     end_subscriptions(*record.event_stream, record.watched);
+    discard(message);
+    return;
+  }
+  if (record.watcher.actor == nullptr) {
+    const auto& awaited = payload_of<awaited_stop>(record.end);
+    awaited.waiter.tell(awaited.notice);
     discard(message);
     return;
   }
@@ -165,6 +272,10 @@ bool take_watched(cell* actor, const actor_key& ended, const envelope* end) noex
   if (found == table.end() || found->second.end != end) {
     return false;
   }
+  work_origin& origin = worker::current()->origin;
+  origin.set(work_kind::watch, found->second.stamp, end);
+  origin.watched = ended;
+  origin.is_of_child = found->second.is_child;
   table.erase(found);
   return true;
 }

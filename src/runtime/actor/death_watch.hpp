@@ -18,7 +18,8 @@ namespace casty::detail {
 //     only if the watched incarnation is still alive; then the record is in the list.
 //
 // The event bus watches its subscribers in the same way. The event bus is not an actor, so its
-// record does not return, but ends the subscriptions.
+// record does not return, but ends the subscriptions. The record of `when_stopped` has no watcher
+// either, and completes a future.
 struct watch_record {
   watch_record(const actor_handle& watcher_handle, const actor_handle& actor, envelope* message,
                any_ref* ref) noexcept
@@ -61,6 +62,12 @@ inline void address_to(cell* watcher, envelope* end) noexcept {
 }
 // Called at a restart: the new incarnation does not watch the children of the old one.
 void unwatch_children(cell* watcher) noexcept;
+// Ends the watches that are a part of `ending`. For an actor with states.
+void end_watches(cell* watcher, const ending_work& ending) noexcept;
+// Opens a future that completes with a `terminated` when the actor has stopped.
+[[nodiscard]] ask_state* watch_with_future(system_services& system, const actor_handle& watched);
+// Stops the proxy of a remote actor, and gives its watchers the failure.
+void stop_with_failure(const actor_handle& actor, const std::exception_ptr& failure) noexcept;
 // Notifies all watchers of an actor that has stopped.
 void tell_watchers(rare_data& rare, const any_ref& ended) noexcept;
 

@@ -75,7 +75,7 @@ void leak_actor(worker& worker, cell* actor) {
   leaked->next = leaked_actors.exchange(leaked);
   leaked->waits = rare.foreign->tasks;
   for (const auto& each : leaked->waits) {
-    each->close();
+    each->leak();
   }
   if ((actor->flags & waiting) != 0) {
     actor->flags &= static_cast<std::uint16_t>(~waiting);

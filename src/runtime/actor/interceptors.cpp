@@ -5,8 +5,11 @@
 #include <utility>
 
 #include "casty/core/error.hpp"
+#include "runtime/actor/lost_work.hpp"
+#include "runtime/actor/states.hpp"
 #include "runtime/actor/timers.hpp"
 #include "runtime/messaging/bounded_mailbox.hpp"
+#include "runtime/messaging/stashed_results.hpp"
 #include "runtime/services/names.hpp"
 
 namespace casty::detail {
@@ -63,14 +66,22 @@ std::size_t started_inside(const rare_data& rare, const interceptor* end) noexce
   return count;
 }
 
-enum interceptor_kind : unsigned { setup_kind = 1, strategy_kind = 2, hooks_kind = 4 };
+enum interceptor_kind : unsigned {
+  setup_kind = 1,
+  strategy_kind = 2,
+  hooks_kind = 4,
+  state_kind = 8
+};
 
 interceptor_kind kind_of_interceptor(const interceptor& layer) noexcept {
   const interceptor_operations* operations = interceptor_of(layer.behavior);
   if (operations->strategy != nullptr) {
     return strategy_kind;
   }
-  return operations->hook != nullptr ? hooks_kind : setup_kind;
+  if (operations->hook != nullptr) {
+    return hooks_kind;
+  }
+  return operations->is_state ? state_kind : setup_kind;
 }
 
 // A state is the group of interceptors that one handler has returned. An interceptor is replaced
@@ -82,9 +93,9 @@ void remove_replaced_interceptors(rare_data& rare) noexcept {
   for (interceptor** link = &rare.interceptors; *link != rare.base;) {
     interceptor* const each = *link;
     const unsigned kind = kind_of_interceptor(*each);
-    each->is_replaced = each->is_replaced || (later_kinds & kind) != 0;
+    each->is_replaced = each->is_replaced || ((later_kinds & kind) != 0 && !each->has_scope);
     state_kinds |= each->is_replaced ? 0 : kind;
-    const bool is_needed = state_kinds != 0;
+    const bool is_needed = state_kinds != 0 || each->has_scope;
     if (each->begins_state) {
       later_kinds |= std::exchange(state_kinds, 0);
     }
@@ -98,14 +109,116 @@ void remove_replaced_interceptors(rare_data& rare) noexcept {
 }
 
 // Makes the interceptors inside `previous` a state.
-void complete_state(rare_data& rare, const interceptor* previous) noexcept {
+void mark_state(rare_data& rare, const interceptor* previous) noexcept {
   for (interceptor* each = rare.interceptors; each != previous; each = each->outer) {
     each->begins_state = each->outer == previous;
   }
+}
+
+void complete_state(rare_data& rare, const interceptor* previous) noexcept {
+  mark_state(rare, previous);
   remove_replaced_interceptors(rare);
 }
 
+// Replaces `next`, which is an interceptor, by its inner behavior.
+void enter_layer(cell* self, behavior_base& next, bool runs_pre_start,
+                 const work_baseline& baseline) {
+  const interceptor_operations* operations = interceptor_of(next);
+  rare_data& rare = rare_data_of(self);
+  auto* made = new interceptor(rare.interceptors, std::move(next));
+  rare.interceptors = made;
+  const supervision* const strategy = strategy_of(*made);
+  if (strategy != nullptr && !is_work_kept(self)) {
+    baseline.note_new_work(self, *made);
+  }
+  note_entered_layer(self, *made);
+  if (runs_pre_start) {
+    run_hook(self, *made, hook_moment::pre_start, nullptr);
+  }
+  made->started = true;
+  if (strategy != nullptr && strategy->all_for_one && self->parent != nullptr &&
+      load(self->parent->owner) == current_inbox) {
+    rare_data_of(self->parent).has_group = true;
+  }
+  behavior_base inner(outcome::same);
+  operations->enter(self, made->behavior.slot(), inner);
+  next = std::move(inner);
+}
+
+void enter_handlers(cell* self, behavior_base& next) {
+  if (next.operations() != nullptr) {
+    destroy_behavior(self);
+    move_in(self, next);
+  } else if (next.as_outcome() == outcome::stopped) {
+    destroy_behavior(self);  // it may refer to an interceptor that is removed
+    self->flags |= stop_requested;
+  } else {
+    throw error(errc::bad_behavior, "a setup must return a behavior or behaviors::stopped");
+  }
+}
+
+// Like `enter`, but the old states end first. False if their children have to stop; then `next` is
+// the rest of the behavior.
+[[nodiscard]] bool leave_and_enter(cell* self, behavior_base& next, const interceptor* previous) {
+  const actor_states* const old_states = states_of(self);
+  if (old_states != nullptr && !leave_states(self, count_enclosing(*old_states), previous)) {
+    return false;
+  }
+  const work_baseline baseline(self);
+  for (bool is_first_state = true; interceptor_of(next) != nullptr;) {
+    if (interceptor_of(next)->is_state && std::exchange(is_first_state, false)) {
+      if (old_states != nullptr && !leave_states(self, count_permanent(*old_states), previous)) {
+        return false;
+      }
+      destroy_behavior(self);
+    }
+    enter_layer(self, next, true, baseline);
+  }
+  enter_handlers(self, next);
+  return true;
+}
+
+void install_inside(cell* self, behavior_base& next, const interceptor* previous) {
+  rare_data& rare = *self->rare;
+  try {
+    if (!leave_and_enter(self, next, previous)) {
+      rare.states->next = {std::move(next), previous};
+      self->flags |= yielding;  // the end of the turn calls `await_end_of_state`
+      return;
+    }
+  } catch (...) {
+    // The behavior may refer to an interceptor that is removed.
+    destroy_behavior(self);
+    complete_state(rare, previous);
+    throw;
+  }
+  complete_state(rare, previous);
+}
+
+// Its task is a pointer to the actor, which is null once the installation has continued.
+constexpr task_operations end_of_state_wait{
+    .done =
+        [](const void* task) noexcept {
+          return (*static_cast<cell* const*>(task))->rare->states->ending_children == 0;
+        },
+    .conclude =
+        [](cell* self, void* /*slot*/, void* task) {
+          *static_cast<cell**>(task) = nullptr;
+          actor_states::next_behavior next = *std::exchange(self->rare->states->next, std::nullopt);
+          install_inside(self, next.rest, next.previous);
+          return step::same;
+        },
+    .destroy =
+        [](void* task) noexcept {
+          if (const cell* const self = *static_cast<cell**>(task)) {  // it stops or restarts
+            const auto next = std::exchange(self->rare->states->next, std::nullopt);
+            mark_state(*self->rare, next->previous);
+          }
+        }};
+
 }  // namespace
+
+struct end_of_state {};  // observers show it as the message of the waiting actor
 
 rare_data::rare_data() = default;
 
@@ -121,6 +234,11 @@ void destroy_interceptors(cell* actor) noexcept {
   if (actor->rare != nullptr) {
     actor->rare->initial.reset();
     actor->rare->base = nullptr;
+    if (actor_states* const states = actor->rare->states.get()) {
+      states->scopes.clear();
+      states->next.reset();
+      (void)std::exchange(states->exit_actions, {});  // a killed system has not run them
+    }
     const removed_interceptors removed(*actor->rare, nullptr);
   }
 }
@@ -144,51 +262,32 @@ void move_in(cell* actor, behavior_base& first) noexcept {
 }
 
 void enter(cell* self, behavior_base next, std::size_t started) {
+  const work_baseline baseline(self);
   for (std::size_t depth = 0; interceptor_of(next) != nullptr; ++depth) {
-    const interceptor_operations* operations = interceptor_of(next);
-    rare_data& rare = rare_data_of(self);
-    auto* made = new interceptor(rare.interceptors, std::move(next));
-    rare.interceptors = made;
-    if (depth >= started) {
-      run_hook(self, *made, hook_moment::pre_start, nullptr);
-    }
-    made->started = true;
-    if (const supervision* strategy = strategy_of(*made);
-        strategy != nullptr && strategy->all_for_one && self->parent != nullptr &&
-        load(self->parent->owner) == current_inbox) {
-      rare_data_of(self->parent).has_group = true;
-    }
-    behavior_base inner(outcome::same);
-    operations->enter(self, made->behavior.slot(), inner);
-    next = std::move(inner);
+    enter_layer(self, next, depth >= started, baseline);
   }
-  if (next.operations() != nullptr) {
-    destroy_behavior(self);
-    move_in(self, next);
-  } else if (next.as_outcome() == outcome::stopped) {
-    destroy_behavior(self);  // it may refer to an interceptor that is removed
-    self->flags |= stop_requested;
-  } else {
-    throw error(errc::bad_behavior, "a setup must return a behavior or behaviors::stopped");
-  }
+  enter_handlers(self, next);
 }
 
 void install(cell* self, behavior_base next) {
-  if (interceptor_of(next) == nullptr) {
-    enter(self, std::move(next), 0);
+  actor_states* const states = states_of(self);
+  if (states != nullptr) {
+    states->of_transition = states->current;
+  } else if (interceptor_of(next) == nullptr) {
+    enter_handlers(self, next);
     return;
   }
-  rare_data& rare = rare_data_of(self);
-  const interceptor* const previous = rare.interceptors;
-  try {
-    enter(self, std::move(next), 0);
-  } catch (...) {
-    // The behavior may refer to an interceptor that is removed.
-    destroy_behavior(self);
-    complete_state(rare, previous);
-    throw;
+  install_inside(self, next, rare_data_of(self).interceptors);
+}
+
+void await_end_of_state(cell* self) noexcept {
+  ++worker::current()->arrived;
+  envelope* const message =
+      make_system_message<end_of_state>(system_message::call, handle_of(self));
+  ::new (suspend(self, message, end_of_state_wait)) cell*(self);
+  if (self->rare->states->ending_children == 0) {
+    self->flags |= resumable;
   }
-  complete_state(rare, previous);
 }
 
 std::size_t leave_to(cell* self, interceptor* from) noexcept {
@@ -209,6 +308,7 @@ void enter_again(cell* self, interceptor* from, std::size_t started) {
   rare_data& rare = *self->rare;
   const bool of_base = rare.base_open;
   behavior_base inner(outcome::same);
+  note_entered_layer(self, *from);
   interceptor_of(from->behavior)->enter(self, from->behavior.slot(), inner);
   enter(self, std::move(inner), started);
   if (of_base) {
@@ -235,6 +335,9 @@ void run_hooks(cell* self, hook_moment moment, const std::exception_ptr& failure
 bool run_stop_hook(cell* self) {
   for (interceptor* each = self->rare == nullptr ? nullptr : self->rare->interceptors;
        each != nullptr; each = each->outer) {
+    if (each->has_scope && run_next_exit_action(self)) {
+      return true;
+    }
     if (std::exchange(each->started, false) && interceptor_of(each->behavior)->hook != nullptr) {
       run_hook(self, *each, hook_moment::post_stop, nullptr);
       return true;

@@ -10,6 +10,7 @@
 #include "core/assert.hpp"
 #include "runtime/actor/timers.hpp"
 #include "runtime/messaging/ask.hpp"
+#include "runtime/messaging/stashed_results.hpp"
 
 namespace casty::detail {
 
@@ -58,6 +59,11 @@ class keyed_pipe : public pipe {
   static envelope* make_message(pipe* self, const actor_handle& to, ask_state* block,
                                 const ask_failure& failure) {
     auto* const keyed = static_cast<keyed_pipe*>(self);
+    work_origin& origin = worker::current()->origin;
+    if (keyed->keys_ != nullptr) {
+      origin.key = keyed->entry_->first;
+      origin.has_key = true;
+    }
     keyed->release_key();
     return keyed->mapper_->make(keyed->mapper_.get(), to, block, failure);
   }
@@ -104,14 +110,15 @@ void pipe_with_key(cell* actor, std::string_view key, ask_handle& asked, pipe* m
 }
 
 bool cancel_pipe(cell* actor, std::string_view key) noexcept {
+  const bool was_stashed = drop_stashed_results(actor, work_kind::pipe, key);
   const timers_of_actor* const timers =
       actor->rare == nullptr ? nullptr : actor->rare->timers.get();
   if (timers == nullptr || timers->pipes == nullptr) {
-    return false;
+    return was_stashed;
   }
   const auto found = timers->pipes->by_key.find(key);
   if (found == timers->pipes->by_key.end()) {
-    return false;
+    return was_stashed;
   }
   auto* const cancelled = static_cast<keyed_pipe*>(found->second);
   cancelled->release_key();

@@ -6,6 +6,7 @@
 
 #include "core/assert.hpp"
 #include "runtime/messaging/identified_requests.hpp"
+#include "runtime/messaging/stashed_results.hpp"
 #include "runtime/messaging/traced_messages.hpp"
 #include "runtime/messaging/urgent_messages.hpp"
 
@@ -49,7 +50,10 @@ void stash(cell* actor, envelope* message) {
     throw error(errc::bad_argument, "the handler of a reminder or a delivery cannot stash");
   }
   attach_trace(message);
-  envelope* const entry = with_current_id(actor, message);
+  envelope* entry = with_current_id(actor, message);
+  if (entry == message) {
+    entry = with_current_origin(actor, message);
+  }
   if (const std::uint64_t position = take_position(actor, message)) {
     rare.front->restashed.emplace(position, entry);
   } else {

@@ -5,7 +5,9 @@
 #include "casty/runtime/detail/stash.hpp"
 #include "runtime/actor/death_watch.hpp"
 #include "runtime/actor/interceptors.hpp"
+#include "runtime/actor/lost_work.hpp"
 #include "runtime/actor/spans.hpp"
+#include "runtime/actor/states.hpp"
 #include "runtime/actor/timers.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
@@ -176,6 +178,16 @@ void log_resume(system_services& system, cell* actor, const interceptor& strateg
   }
 }
 
+// A restart would not bring back the failed child of a state outside of the strategy.
+[[nodiscard]] bool is_child_outside(const cell* actor, const interceptor& strategy,
+                                    work_stamp child) noexcept {
+  return child != 0 && !work_inside(actor, &strategy).includes(child);
+}
+
+[[nodiscard]] bool has_ending_children(const rare_data& rare) noexcept {
+  return rare.states == nullptr ? rare.children != 0 : rare.states->ending_children != 0;
+}
+
 }  // namespace
 
 void worker::stop_without_lease(cell* entity) noexcept {
@@ -183,13 +195,19 @@ void worker::stop_without_lease(cell* entity) noexcept {
   entity->flags |= stop_requested;
 }
 
-void worker::fail(cell* actor, envelope* message, const std::exception_ptr& failure) noexcept {
+void worker::fail(cell* actor, envelope* message, const std::exception_ptr& failure,
+                  work_stamp child) noexcept {
   record_failure(system, actor, message, failure);
   fail_span(actor, failure);
+  origin.kind = work_kind::none;
   if (actor->rare != nullptr) {
     ++actor->rare->failures;
+    if ((actor->flags & waiting) == 0) {
+      end_handler(actor);
+    }
   }
   if (message != nullptr) {
+    const reason_scope explained(text_of_exception(failure));
     to_dead_letters(message, dead_letter_reason::failed);
   }
   if (effect_sink* sink = sink_of(system, handle_of(actor))) {
@@ -199,16 +217,17 @@ void worker::fail(cell* actor, envelope* message, const std::exception_ptr& fail
     system.log.write_exception("actor failed while it stopped", failure,
                                any_ref(handle_of(actor)).path());
   } else if (ends_as_unreadable(actor)) {
+    actor->rare->failure = failure;
     system.log.write_exception("entity cannot be read, its messages fail", failure,
                                any_ref(handle_of(actor)).path());
   } else {
-    decide(actor, failure);
+    decide(actor, failure, child);
   }
 }
 
 // Applies the strategies, from the innermost to the outermost. If a strategy escalates, or has
 // restarted the actor too often, the next one decides.
-void worker::decide(cell* actor, const std::exception_ptr& failure) noexcept {
+void worker::decide(cell* actor, const std::exception_ptr& failure, work_stamp child) noexcept {
   const actor_path path = any_ref(handle_of(actor)).path();
   bool escalates = false;
   bool together = false;
@@ -242,6 +261,10 @@ void worker::decide(cell* actor, const std::exception_ptr& failure) noexcept {
         interceptor = nullptr;
         break;
       case directive::restart:
+        escalates = false;
+        if (is_child_outside(actor, *interceptor, child)) {
+          break;
+        }
         if (plan_restart(actor, *interceptor, failure)) {
           // One bad request must not make the good ones time out.
           actor->rare->restart->ends_for_ask = strategy->is_entity_default && !is_failed_start;
@@ -251,7 +274,6 @@ void worker::decide(cell* actor, const std::exception_ptr& failure) noexcept {
         text = "actor failed too often, it stops";
         is_at_limit = true;
         together = together || strategy->all_for_one;
-        escalates = false;
         break;
       case directive::stop:
         together = together || strategy->all_for_one;
@@ -269,13 +291,19 @@ void worker::decide(cell* actor, const std::exception_ptr& failure) noexcept {
   if (is_failed_start) {
     actor->rare->stop_reason = dead_letter_reason::start_failed;
   }
+  stop_failed(actor, failure, text, escalates, together);
+}
+
+void worker::stop_failed(cell* actor, const std::exception_ptr& failure, std::string_view text,
+                         bool escalates, bool together) noexcept {
+  rare_data_of(actor).failure = failure;
   if (escalates && actor->parent != nullptr) {
     text = "actor failed, it stops and escalates to its parent";
     escalate(actor, failure);
   } else if (together) {
-    apply_to_siblings(actor, {true, nullptr, {}});
+    apply_to_siblings(actor, {true, failure, {}});
   }
-  system.log.write_exception(text, failure, path);
+  system.log.write_exception(text, failure, any_ref(handle_of(actor)).path());
   actor->flags |= stop_requested;
 }
 
@@ -347,6 +375,7 @@ void worker::take_sibling_action(cell* actor, const sibling_action& action) {
   interceptor* interceptor = group_interceptor(actor);
   if (action.stops) {
     if (interceptor != nullptr || will_have_group_strategy(actor)) {
+      actor->rare->failure = action.failure;
       request_stop(actor);
     }
     return;
@@ -363,20 +392,44 @@ void worker::take_sibling_action(cell* actor, const sibling_action& action) {
 }
 
 void worker::escalate(cell* actor, const std::exception_ptr& failure) noexcept {
+  const child_failure escalated{failure, handle_of(actor)};
   if (is_on_other_worker(actor->parent)) {
     post(make_system_message<child_failure>(system_message::child_failed, handle_of(actor->parent),
-                                            failure));
+                                            escalated));
   } else {
-    take_failure(actor->parent, failure);
+    take_failure(actor->parent, escalated);
   }
 }
 
-void worker::take_failure(cell* parent, const std::exception_ptr& failure) noexcept {
-  if ((parent->flags & (ending | gone | restarting | restart_requested)) == 0) {
-    rare_data_of(parent).escalated.push_back(failure);
+// If the child would outlast a restart that is under way, its failure follows that restart.
+void worker::take_failure(cell* parent, const child_failure& escalated) noexcept {
+  if ((parent->flags & (ending | gone)) != 0) {
+    return;
+  }
+  rare_data& rare = rare_data_of(parent);
+  const work_stamp child = rare.states == nullptr ? 0 : stamp_of_child(parent, escalated.child);
+  const bool restarts = (parent->flags & (restarting | restart_requested)) != 0;
+  if (restarts && work_inside(parent, rare.restart->from).includes(child)) {
+    return;
+  }
+  if (rare.escalated == nullptr) {
+    rare.escalated = std::make_unique<std::list<child_escalation>>();
+  }
+  rare.escalated->push_back({escalated.failure, child});
+  if (!restarts) {
     parent->flags |= child_failed;
     schedule(parent);
   }
+}
+
+void worker::raise_escalation(cell* actor) noexcept {
+  std::list<child_escalation>& failures = *actor->rare->escalated;
+  const child_escalation first = failures.front();
+  failures.pop_front();
+  if (failures.empty()) {
+    actor->flags &= static_cast<std::uint16_t>(~child_failed);
+  }
+  fail(actor, nullptr, first.failure, first.stamp);
 }
 
 // Handles `behaviors::restart`. The restart counts like a restart after a failure, but no decider
@@ -399,8 +452,10 @@ void worker::restart_on_request(cell* actor) noexcept {
       }
       together = together || strategy->all_for_one;
     }
+    actor->rare->failure =
+        std::make_exception_ptr(error(errc::not_restartable, "the actor has restarted too often"));
     if (together) {
-      apply_to_siblings(actor, {true, nullptr, {}});
+      apply_to_siblings(actor, {true, actor->rare->failure, {}});
     }
     system.log.write(log_level::error, "actor restarted too often, it stops", {},
                      any_ref(handle_of(actor)).path());
@@ -419,29 +474,42 @@ void worker::restart_on_request(cell* actor) noexcept {
 }
 
 // Ends everything that belongs to one incarnation: timers, piped asks, watches of children. The
-// mailbox is kept, and stashed messages go back to it.
+// mailbox is kept, and the other stashed messages go back to it.
 void worker::end_incarnation(cell* actor) noexcept {
   rare_data& rare = *actor->rare;
   rare.request.reset();  // the next incarnation may not be event-sourced
-  do {
-    cancel_timers(actor);
-    abandon_piped(actor);
-    // The destructors of messages and mappers may have started something again.
-  } while (rare.timers != nullptr || rare.piped != nullptr);
+  const ending_work ending = work_inside(actor, rare.restart->from);
+  drop_stashed_work(actor, ending);
+  if (rare.states != nullptr) {
+    end_work_for_restart(actor, ending);
+  } else {
+    do {
+      cancel_timers(actor);
+      abandon_piped(actor);
+      // The destructors of messages and mappers may have started something again.
+    } while (rare.timers != nullptr || rare.piped != nullptr);
+    unwatch_children(actor);
+  }
   rare.journal.is_open = false;
   unstash_for_restart(actor);
-  unwatch_children(actor);
 }
 
 void worker::begin_restart(cell* actor) noexcept {
+  rare_data& rare = *actor->rare;
   actor->flags &= static_cast<std::uint16_t>(~(restart_requested | child_failed));
   actor->flags |= restarting;
   ++stats.restarts;
-  actor->rare->escalated.clear();
+  if (rare.escalated != nullptr) {
+    const ending_work ending = work_inside(actor, rare.restart->from);
+    std::erase_if(*rare.escalated, [&](const auto& each) { return ending.includes(each.stamp); });
+  }
+  find_lost_work(actor, *rare.restart);
   drop_waiting(actor, dead_letter_reason::restarted);
   end_incarnation(actor);
-  stop_children(actor);
-  if (actor->rare->children == 0) {
+  if (rare.states == nullptr) {
+    stop_children(actor);
+  }
+  if (!has_ending_children(rare)) {
     schedule(actor);
   }
 }
@@ -450,8 +518,17 @@ void worker::begin_restart(cell* actor) noexcept {
 // destructors may use the context of the old incarnation; what they start ends with it.
 bool worker::end_restart(cell* actor) {
   rare_data& rare = *actor->rare;
-  if (rare.children != 0 || timer_wheel::is_set(rare.restart->wakes)) {
+  if (has_ending_children(rare) || timer_wheel::is_set(rare.restart->wakes)) {
     return false;
+  }
+  if (rare.states != nullptr) {
+    if (const std::exception_ptr failure = exit_states_inside(actor, rare.restart->from)) {
+      system.log.write_exception("an exit action failed while the actor restarted", failure,
+                                 any_ref(handle_of(actor)).path());
+    }
+    if (has_ending_children(rare)) {
+      return false;
+    }
   }
   if (actor->operations != nullptr) {
     try {
@@ -462,7 +539,7 @@ bool worker::end_restart(cell* actor) {
     }
     destroy_behavior(actor);
     end_incarnation(actor);
-    if (rare.children != 0) {
+    if (has_ending_children(rare)) {
       return false;
     }
   }
@@ -482,12 +559,18 @@ bool worker::end_restart(cell* actor) {
     rare.restart->has_left = true;
     rare.restart->started = leave_to(actor, rare.restart->from);
     end_incarnation(actor);
-    if (rare.children != 0) {
+    if (has_ending_children(rare)) {
       return false;
     }
   }
-  // The plan stays until the restart is complete, because `decide` refuses to resume a restarting
-  // actor.
+  begin_incarnation(actor);
+  return true;
+}
+
+// The plan stays until the restart is complete, because `decide` refuses to resume a restarting
+// actor.
+void worker::begin_incarnation(cell* actor) {
+  rare_data& rare = *actor->rare;
   actor->flags &= static_cast<std::uint16_t>(~restarting);
   if (effect_sink* sink = sink_of(system, handle_of(actor))) {
     sink->on_restart();
@@ -496,13 +579,17 @@ bool worker::end_restart(cell* actor) {
   if (!std::exchange(rare.begun, true)) {
     announce_start(actor);
   }
+  const std::uint32_t children_of_setups = rare.children;
   run_hooks(actor, hook_moment::post_restart, rare.restart->failure);
   const std::unique_ptr<restart_plan> plan = std::move(rare.restart);
   if (!system.events.empty()) {
     const actor_restarted event{any_ref(handle_of(actor)), plan->failure};
     publish(&system, type_key_of<actor_restarted>, &event);
   }
-  return true;
+  report_lost_work(actor, *plan, rare.children - children_of_setups);
+  if (rare.escalated != nullptr && !rare.escalated->empty()) {
+    actor->flags |= child_failed;
+  }
 }
 
 }  // namespace casty::detail

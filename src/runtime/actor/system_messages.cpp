@@ -11,6 +11,25 @@
 
 namespace casty::detail {
 
+namespace {
+
+// For a system message that waits in the mailbox, like a message.
+void enqueue_system_message(worker& worker, cell* actor, envelope* message) noexcept {
+  envelope_queue passed;
+  if (message->tag == tag_of(system_message::identified_request) &&
+      payload_of<identified_message>(message).goes_first) {
+    std::swap(passed, actor->mail);
+  }
+  worker.enqueue(actor, message);
+  if (!passed.empty()) {
+    envelope_queue first = std::exchange(actor->mail, passed);
+    put_first(actor, first);
+  }
+  worker.stop_in_back_off(actor);
+}
+
+}  // namespace
+
 void worker::terminate() noexcept {
   shutting_down = true;
   inbox->refuse_actors();
@@ -98,19 +117,13 @@ void worker::handle_system_message(envelope* message) noexcept {
     case system_message::stop_when_idle:
     case system_message::identified_request:
       if (lives() && (actor->flags & ending) == 0) {
-        envelope_queue passed;
-        if (message->tag == tag_of(system_message::identified_request) &&
-            payload_of<identified_message>(message).goes_first) {
-          std::swap(passed, actor->mail);
-        }
-        enqueue(actor, message);
-        if (!passed.empty()) {
-          envelope_queue first = std::exchange(actor->mail, passed);
-          put_first(actor, first);
-        }
-        stop_in_back_off(actor);
+        enqueue_system_message(*this, actor, message);
         return;
       }
+      break;
+    case system_message::transit:
+      deliver_batch(*this, payload_of<transit_batch>(message));
+      worked_ = worked_ || !chooses_;  // a drain may wait for the batch
       break;
     case system_message::adopt:
       adopt(actor);
@@ -126,7 +139,7 @@ void worker::handle_system_message(envelope* message) noexcept {
       }
       break;
     case system_message::child_failed:
-      take_failure(actor, payload_of<child_failure>(message).failure);
+      take_failure(actor, payload_of<child_failure>(message));
       break;
     case system_message::child_ended:
       end_dedicated_child(actor, payload_of<dedicated_child_end>(message).child);

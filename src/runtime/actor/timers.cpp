@@ -1,11 +1,15 @@
 #include "runtime/actor/timers.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
+#include <vector>
 
 #include "casty/core/error.hpp"
+#include "runtime/actor/states.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/delivery.hpp"
+#include "runtime/messaging/stashed_results.hpp"
 #include "runtime/messaging/urgent_messages.hpp"
 #include "runtime/services/effect_sink.hpp"
 #include "runtime/services/system_services.hpp"
@@ -64,6 +68,26 @@ effect_sink* sink_for(const cell* owner) noexcept {
   return (owner->flags & (stopping | restarting)) != 0
              ? nullptr
              : sink_of(worker::current()->system, handle_of(owner));
+}
+
+void drop_stashed_kind(cell* owner, work_kind kind) noexcept {
+  if (has_stashed_results(owner)) {
+    (void)drop_stashed_results(owner,
+                               [kind](const work_origin& each) { return each.kind == kind; });
+  }
+}
+
+// The stamp of the timer that a new one replaces. A timer that fires once has just ended if the
+// handler of its message sets it again.
+std::optional<work_stamp> stamp_of_key(const cell* owner, const std::string& key) noexcept {
+  const auto& timers = owner->rare->timers->by_key;
+  if (const auto found = timers.find(key); found != timers.end()) {
+    return work_stamp{found->second->stamp};
+  }
+  const work_origin* const origin = current_origin(owner);
+  const bool is_current =
+      origin != nullptr && origin->kind == work_kind::timer && origin->key == key;
+  return is_current ? std::optional(origin->stamp) : std::nullopt;
 }
 
 bool is_to(const keyed_timer& timer, const cell* owner) noexcept {
@@ -189,7 +213,10 @@ void set_timer(cell* owner, const timer_plan& plan) {
   worker& worker = *worker::current();
   std::unique_ptr<keyed_timer> made = make_timer(plan, worker.system);
   timers_of_actor& timers = timers_of(owner);
-  (void)drop_timer(owner, plan.key);
+  if (owner->rare->states != nullptr && plan.key != own_timer_key) [[unlikely]] {
+    made->stamp = stamp_timer(owner, made->key, stamp_of_key(owner, made->key)) & stamp_mask;
+  }
+  (void)drop_timer(owner, made->key);
   made->actor = owner;
   made->on_expired = &on_actor_timer;
   if (plan.key == own_timer_key) [[unlikely]] {
@@ -209,8 +236,9 @@ void set_timer(cell* owner, const timer_plan& plan) {
 }
 
 bool cancel_timer(cell* owner, std::string_view key) noexcept {
+  const bool was_stashed = drop_stashed_results(owner, work_kind::timer, key);
   if (!drop_timer(owner, key)) {
-    return false;
+    return was_stashed;
   }
   if (effect_sink* sink = sink_for(owner)) {
     sink->on_timer_cancelled(key);
@@ -218,7 +246,7 @@ bool cancel_timer(cell* owner, std::string_view key) noexcept {
   return true;
 }
 
-void cancel_keyed_timers(cell* owner) noexcept {
+static void drop_keyed_timers(cell* owner) noexcept {
   if (owner->rare != nullptr && owner->rare->timers != nullptr) {
     auto kept = owner->rare->timers->by_key.extract(std::string(own_timer_key));
     if (effect_sink* sink = sink_for(owner)) {
@@ -235,15 +263,45 @@ void cancel_keyed_timers(cell* owner) noexcept {
   }
 }
 
+void cancel_keyed_timers(cell* owner) noexcept {
+  drop_stashed_kind(owner, work_kind::timer);
+  drop_keyed_timers(owner);
+}
+
 void cancel_timers(cell* owner) noexcept {
   if (owner->rare != nullptr && owner->rare->timers != nullptr) {
     cancel_receive_timeout(owner);
     (void)drop_timer(owner, own_timer_key);
-    cancel_keyed_timers(owner);
+    drop_keyed_timers(owner);
     if (owner->rare->timers->by_key.empty() && owner->rare->timers->idle == nullptr) {
       owner->rare->timers.reset();
     }
   }
+}
+
+// A stashed message may have another owner than the present timer with its key, so it stays.
+bool cancel_timers(cell* owner, const ending_work& ending) noexcept {
+  const timers_of_actor* const timers = owner->rare->timers.get();
+  if (timers == nullptr) {
+    return false;
+  }
+  std::vector<std::string> keys;
+  for (const auto& [key, timer] : timers->by_key) {
+    if (ending.includes(timer->stamp)) {
+      keys.push_back(key);
+    }
+  }
+  for (const std::string& each : keys) {
+    effect_sink* const sink = sink_for(owner);
+    if (drop_timer(owner, each) && sink != nullptr) {
+      sink->on_timer_cancelled(each);
+    }
+  }
+  const bool ends_timeout = timers->idle != nullptr && ending.includes(timers->idle->stamp);
+  if (ends_timeout) {
+    cancel_receive_timeout(owner);
+  }
+  return ends_timeout || !keys.empty();
 }
 
 bool has_timer(const cell* owner, std::string_view key) noexcept {
@@ -257,6 +315,11 @@ void set_receive_timeout(cell* owner, const timer_plan& plan) {
   timers_of_actor& timers = timers_of(owner);
   made->actor = owner;
   made->on_expired = &on_receive_timeout;
+  if (owner->rare->states != nullptr) [[unlikely]] {
+    const auto replaced =
+        timers.idle == nullptr ? std::nullopt : std::optional(work_stamp{timers.idle->stamp});
+    made->stamp = stamp_timer(owner, "the receive timeout", replaced) & stamp_mask;
+  }
   made->serial = ++worker.last_timer;
   timers.last_message = worker.system.now().count();
   timers.idle = std::move(made);
@@ -273,6 +336,7 @@ static bool has_receive_timeout(const cell* actor) noexcept {
 }
 
 void cancel_receive_timeout(cell* owner) noexcept {
+  drop_stashed_kind(owner, work_kind::receive_timeout);
   if (has_receive_timeout(owner)) {
     owner->rare->is_unchanged = false;
     owner->flags &= static_cast<std::uint16_t>(~idle_timed);
@@ -352,8 +416,11 @@ envelope* unwrap_timer(cell* actor, const expired_timer& end) {
     return nullptr;
   }
   timers_of_actor& timers = *actor->rare->timers;
+  work_origin& origin = worker::current()->origin;
   if (timers.idle != nullptr && timers.idle->serial == end.serial) {
-    return timers.idle->take_message();
+    envelope* const message = timers.idle->take_message();
+    origin.set(work_kind::receive_timeout, timers.idle->stamp, message);
+    return message;
   }
   const auto found = timers.by_serial.find(end.serial);
   if (found == timers.by_serial.end()) {
@@ -361,9 +428,12 @@ envelope* unwrap_timer(cell* actor, const expired_timer& end) {
   }
   keyed_timer& timer = *found->second;
   timer.in_mailbox = false;
+  origin.key = timer.key;
+  origin.has_key = true;
   envelope* message = timer.take_message();
+  origin.set(work_kind::timer, timer.stamp, message);
   if (timer.copy == nullptr) {
-    drop_timer(actor, std::string(timer.key));
+    drop_timer(actor, origin.key);
   }
   return message;
 }

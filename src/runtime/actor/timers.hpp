@@ -27,6 +27,7 @@ struct keyed_timer : worker_timer {
   std::string key;
   std::uint64_t serial = 0;  // stands for the timer in a mailbox
   bool in_mailbox = false;   // the mailbox contains the serial now
+  work_stamp stamp : 56 = 0;
   actor_handle to;
   envelope* message;
   envelope* (*copy)(const envelope* original);
@@ -72,6 +73,8 @@ void change_system_timer(worker& worker, const system_timer_cancel& order) noexc
 // Returns the message of an expired timer, in the turn of its actor. Null if the timer was
 // cancelled.
 [[nodiscard]] envelope* unwrap_timer(cell* actor, const expired_timer& end);
+// Cancels the timers that are a part of `ending`. Returns true if there was one.
+bool cancel_timers(cell* owner, const ending_work& ending) noexcept;
 // Called when an actor leaves its worker, and when it arrives at another one.
 void detach_timers(cell* actor) noexcept;
 void attach_timers(worker& worker, cell* actor) noexcept;

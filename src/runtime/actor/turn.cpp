@@ -2,15 +2,20 @@
 #include <algorithm>
 #include <utility>
 
+#include "casty/runtime/detail/exception_text.hpp"
+#include "casty/runtime/detail/stash.hpp"
 #include "core/assert.hpp"
 #include "runtime/actor/death_watch.hpp"
 #include "runtime/actor/foreign_stop.hpp"
+#include "runtime/actor/interceptors.hpp"
 #include "runtime/actor/reminder.hpp"
 #include "runtime/actor/timers.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/bounded_mailbox.hpp"
 #include "runtime/messaging/dead_letters.hpp"
+#include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/identified_requests.hpp"
+#include "runtime/messaging/stashed_results.hpp"
 #include "runtime/messaging/traced_messages.hpp"
 #include "runtime/messaging/urgent_messages.hpp"
 #include "runtime/services/system_services.hpp"
@@ -51,6 +56,10 @@ void check_turn([[maybe_unused]] const worker& runner,
 // A step before `take_special`, because a turn must hold the real entry if that function throws.
 [[nodiscard]] envelope* entry_behind(worker& worker, cell* actor, envelope* queued) noexcept {
   return queued->kind == envelope_kind::front ? take_from_front(worker, actor) : queued;
+}
+
+[[gnu::noinline]] void keep_origin(cell* actor, const work_origin& origin) noexcept {
+  results_of(actor).of_suspended = origin;
 }
 
 std::uint64_t mix(std::uint64_t hash, std::uint64_t word) noexcept {
@@ -100,6 +109,28 @@ template <bool Traced>
   }
 }
 
+// Called when the handler of a message that may have an origin has returned, or is suspended.
+[[gnu::always_inline]] inline void worker::release_origin(cell* actor) noexcept {
+  if (origin.kind != work_kind::none) {
+    if ((actor->flags & waiting) != 0) [[unlikely]] {
+      keep_origin(actor, origin);
+    }
+    origin.kind = work_kind::none;
+  }
+}
+
+// Called for an actor that `tracks_handlers`, at the latest when a handler has started work and
+// has ended.
+void worker::end_handler(cell* actor) noexcept {
+  const rare_data& rare = *actor->rare;
+  if (rare.results != nullptr) {
+    rare.results->of_suspended.kind = work_kind::none;
+  }
+  if (rare.states != nullptr) {
+    ++rare.states->current;
+  }
+}
+
 // Runs the turn of an actor that has messages and nothing else to do. It handles the messages that
 // are in the mailbox now, or as many as it can within a millisecond. False if that time is over.
 template <bool Traced>
@@ -130,8 +161,11 @@ template <bool Traced>
         if (message == nullptr) {
           continue;
         }
+        invoke_handler<Traced>(actor, message);
+        release_origin(actor);
+      } else {
+        invoke_handler<Traced>(actor, message);
       }
-      invoke_handler<Traced>(actor, message);
       if (first == nullptr || is_turn_over()) {
         break;
       }
@@ -232,6 +266,7 @@ void worker::handle_in_order(cell* actor, unsigned messages, envelope_queue& fro
     if (handling_ != nullptr) {
       chooses_ ? invoke_handler<true>(actor, handling_) : invoke_handler<false>(actor, handling_);
       handling_ = nullptr;
+      release_origin(actor);
     }
     if (is_turn_over()) [[unlikely]] {
       return;
@@ -299,6 +334,10 @@ void worker::finish_slow_turn(cell* actor, envelope_queue& turn) noexcept {
     if ((actor->flags & yielding) != 0) {
       actor->flags &= static_cast<std::uint16_t>(~yielding);
       put_first(actor, actor->rare->unstashed);
+      if (actor->rare->states != nullptr && (actor->flags & (waiting | stopping)) == 0)
+          [[unlikely]] {
+        actor->rare->states->next.has_value() ? await_end_of_state(actor) : end_handler(actor);
+      }
       if (actor->rare->idle_stop != nullptr) {
         stop_if_idle(actor);
       }
@@ -380,6 +419,12 @@ envelope* worker::unwrap(cell* actor, envelope* queued) {
   } else if (queued->kind == envelope_kind::system &&
              queued->tag == tag_of(system_message::reminder)) {
     message = unwrap_reminder(queued);
+  } else if (queued->kind == envelope_kind::system &&
+             queued->tag == tag_of(system_message::stashed_result)) {
+    message = unwrap_stashed_result(*this, queued);
+    if (message == nullptr) {
+      unstash_for_resume(actor);
+    }
   } else if (queued->kind == envelope_kind::system && queued->tag == tag_of(system_message::call)) {
     handle_system_message(queued);  // see mailbox_marker.hpp
   } else {
@@ -440,13 +485,8 @@ bool worker::run_pending_transitions(cell* actor) {
     return false;
   }
   if ((actor->flags & child_failed) != 0) {
-    std::list<std::exception_ptr>& failures = actor->rare->escalated;
-    const std::exception_ptr failure = failures.front();
-    failures.pop_front();
-    if (failures.empty()) {
-      actor->flags &= static_cast<std::uint16_t>(~child_failed);
-    }
-    std::rethrow_exception(failure);
+    raise_escalation(actor);
+    return false;
   }
   if ((actor->flags & restart_requested) != 0) {
     begin_restart(actor);
@@ -502,12 +542,16 @@ bool worker::run_pending_transitions(cell* actor) {
   try {
     made = rare.waiting.operations->conclude(actor, actor->slot, rare.waiting.task);
   } catch (...) {
+    const reason_scope explained(text_of_current_exception());  // for the asks in the frame
     rare.waiting.operations->destroy(rare.waiting.task);
     rare.waiting = {};
     throw;
   }
   rare.waiting.operations->destroy(rare.waiting.task);
   rare.waiting = {};
+  if (rare.tracks_handlers) [[unlikely]] {
+    end_handler(actor);
+  }
   envelope* message = std::exchange(handling_, nullptr);
   if (made != step::unhandled) {
     destroy_message_of(message);

@@ -128,6 +128,8 @@ void wake_for_future(worker& worker, future_wait* wait) noexcept;
 void abandon_piped(cell* actor) noexcept;
 // Ends one of them, whose mapper is not running. Its ask counts as discarded.
 void discard_pipe(cell* actor, pipe* mapper) noexcept;
+// The same for all that are a part of `ending`. Returns true if there was one.
+bool discard_pipes(cell* actor, const ending_work& ending) noexcept;
 // Destroys a reply that was in a mailbox.
 void drop_piped_reply(ask_state* block) noexcept;
 // Produces the message of a piped ask, in the turn of its actor. Null if the ask was abandoned,

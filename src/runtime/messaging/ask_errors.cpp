@@ -257,13 +257,14 @@ std::string text_of(const ask_failure& failure) {
       reason = unreachable().find(text);
     }
   }
-  if (failure.code == errc::schema_mismatch && failure.operations->has_entity_id) {
+  const errc cause = is_given(failure) ? errc{} : failure.code;
+  if (cause == errc::schema_mismatch && failure.operations->has_entity_id) {
     reason = "that node cannot read the request, or the entity's events; its log has the schemas";
   }
-  if (failure.code == errc::system_terminated && failure.operations->has_entity_id) {
+  if (cause == errc::system_terminated && failure.operations->has_entity_id) {
     reason.clear();  // the state of the shard is not the cause
   }
-  if (failure.code == errc::timeout && failure.timeout != UINT16_MAX) {
+  if (cause == errc::timeout && failure.timeout != UINT16_MAX) {
     text += " after " + text_of_timeout(failure.timeout);
   }
   std::string shown;
@@ -429,6 +430,10 @@ ask_failure failure_of(const ask_state* block, errc code) noexcept {
     describe_fan_out(block, failure);
     return failure;
   }
+  if (failure.operations->request.empty() &&
+      facts_of_ask(block, code).cause == failure_cause::given) {  // of `ctx.await`
+    return failure_with_text(error(code, reason_of_ask(block, code)));
+  }
   if (code != errc{} && !failure.operations->request.empty()) {
     const failure_facts facts = facts_of_ask(block, code);
     failure.facts = static_cast<std::uint8_t>(static_cast<unsigned>(facts.cause) |
@@ -469,11 +474,20 @@ std::string text_of_awaited(const ask_state* block) {
              : text_of(awaited);
 }
 
+// Such a failure has no operations, and its `generation` is the number of the text.
+ask_failure failure_with_text(const error& failure) noexcept {
+  const std::string_view text = text_after_code(failure);
+  return {.code = failure.code(), .generation = text.empty() ? 0 : last_failed_requests.add(text)};
+}
+
 error error_of(const ask_failure& failure) {
+  if (failure.operations == nullptr && failure.generation != 0) {
+    return error(failure.code, last_failed_requests.find(failure.generation));
+  }
   if (failure.operations == nullptr || failure.operations->request.empty()) {
     return error(failure.code);
   }
-  if (failure.code == errc::would_block) {
+  if (failure.code == errc::would_block && !is_given(failure)) {
     return error(errc::would_block,
                  "an actor awaits its own reply, but handles no message while it waits; use "
                  "pipe_to_self");

@@ -21,6 +21,11 @@ namespace casty::detail {
 /// Like `path_text_of`, but ends with the id of an entity even if that is not a name.
 [[nodiscard]] std::string shown_path_of(system_services& system, const actor_handle& actor);
 
+/// True if the receiver has given this failure in place of a reply.
+[[nodiscard]] inline bool is_given(const ask_failure& failure) noexcept {
+  return failure.facts == static_cast<std::uint8_t>(failure_cause::given);
+}
+
 struct awaited_reply {
   std::string text = {};                   // "GetBalance to /user/account"
   actor_key receiver = {};                 // of an entity: the actor of its shard

@@ -1,5 +1,7 @@
 // The way of a reply from its `reply_to` to the asker. ask.hpp declares these functions.
 #include <coroutine>
+#include <exception>
+#include <optional>
 
 #include "core/assert.hpp"
 #include "runtime/messaging/ask.hpp"
@@ -27,6 +29,17 @@ namespace {
 [[nodiscard]] bool was_last_reference(ask_state* block) noexcept {
   return __atomic_load_n(&block->ref_count, __ATOMIC_ACQUIRE) == 1 ||
          __atomic_fetch_sub(&block->ref_count, 1, __ATOMIC_ACQ_REL) == 1;
+}
+
+// Not inlined: most asks have a reply when their last `reply_to` ends.
+[[gnu::noinline]] void explain_dropped_ask(ask_state* block) noexcept {
+  // An exception cannot be read while it unwinds the stack.
+  std::optional<reason_scope> explained;
+  if (std::uncaught_exceptions() != 0 && block->failure == errc::no_reply &&
+      reason_scope::current().empty()) {
+    explained.emplace("an exception has destroyed its reply_to");
+  }
+  attach_reason(block, block->failure);
 }
 
 // All cases of `deliver_reply`. Not inlined: the common case needs no stack frame.
@@ -166,7 +179,7 @@ void drop_reference(ask_state* block) noexcept {
     return;
   }
   block->failure = drop_error();
-  attach_reason(block, block->failure);
+  explain_dropped_ask(block);
   if (block->of_thread) {
     complete_future(block);
     release_holder(block);

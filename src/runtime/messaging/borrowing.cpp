@@ -6,6 +6,7 @@
 
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
+#include "runtime/messaging/mailbox_transit.hpp"
 #include "runtime/messaging/traced_messages.hpp"
 #include "runtime/messaging/urgent_messages.hpp"
 #include "runtime/services/system_services.hpp"
@@ -119,7 +120,11 @@ void idle_routing_actor::post_through_inbox(envelope* message) noexcept {
   const bool is_urgent = message->kind == envelope_kind::urgent;
   attach_trace(message);
   if (home_of(receiver) == sender_->inbox || load(receiver->generation) != message->generation) {
+    const actor_handle to{message->actor, message->generation, 0};
     send_to(*sender_->inbox, message);
+    if (load(receiver->permits) == drops_in_transit) [[unlikely]] {
+      close_transit(to);
+    }
     if (is_urgent) {
       sender_->end_turn_early();
     }

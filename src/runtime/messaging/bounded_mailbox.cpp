@@ -1,23 +1,19 @@
 #include "runtime/messaging/bounded_mailbox.hpp"
 
-#include <algorithm>
-#include <array>
 #include <atomic>
-#include <mutex>
 #include <new>
 #include <utility>
-#include <vector>
 
 #include "casty/core/reply_to.hpp"
 #include "casty/runtime/ask.hpp"
 #include "core/assert.hpp"
-#include "core/fork_locks.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/messaging/dead_letters.hpp"
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/messaging/limited_log.hpp"
+#include "runtime/messaging/permit_counters.hpp"
 #include "runtime/messaging/traced_messages.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/mailbox_front.hpp"
@@ -26,160 +22,36 @@ namespace casty::detail {
 
 namespace {
 
-// The permits of a mailbox with backpressure, which senders take from any thread. Never freed,
-// because a stale ref may lead to a counter.
-//
-// Invariants:
-//  - The upper half of `state` is a ticket, new for each actor that has the counter. It is 0 while
-//    no actor has the counter, or the actor accepts no more messages. Only the actor's thread
-//    changes it.
-//  - The lower half counts the messages that have a permit and were not taken from the mailbox yet.
-//  - A sender reads `state`, then checks that the actor is alive and has this counter. If so, the
-//    ticket that it has read belongs to this actor, and a CAS from that state counts for this actor
-//    or fails.
-//  - `urgent_state` is the same for urgent messages.
-struct permit_counter {
-  void reset(std::uint32_t ticket) noexcept {
-    state.store(std::uint64_t{ticket} << 32, std::memory_order_release);
-    urgent_state.store(std::uint64_t{ticket} << 32, std::memory_order_release);
-  }
-
-  std::atomic<std::uint64_t> state{0};
-  std::atomic<std::uint64_t> urgent_state{0};
-  std::atomic<std::uint32_t> capacity{0};
-  std::atomic<bool> throws{false};             // `overflow::throw_error`
-  std::atomic<std::int64_t> logs_again_at{0};  // overflows after this time are logged again
-};
-
-constexpr unsigned counter_bits = 12;
-constexpr std::size_t chunk_size = std::size_t{1} << counter_bits;
-constexpr std::size_t counter_chunks_max = std::size_t{1} << (32 - counter_bits);
-
-// Written under the lock. A thread that has a counter's number may read the entry of its chunk.
-permit_counter* counter_chunks[counter_chunks_max];
-
-struct permit_table {
-  std::mutex mutex;
-  std::vector<std::uint32_t> free;
-  std::uint32_t used = 1;  // 0: no counter
-  std::uint32_t last_ticket = 0;
-};
-
-permit_table& permits() {
-  static auto* const table = new permit_table;  // never destroyed: static destructors may send
-  return *table;
-}
-
-[[gnu::constructor]] void hold_permits_during_fork() { hold_during_fork(permits().mutex); }
-
-permit_counter& counter_at(std::uint32_t number) noexcept {
-  return __atomic_load_n(&counter_chunks[number >> counter_bits],
-                         __ATOMIC_ACQUIRE)[number & (chunk_size - 1)];
-}
-
-std::uint32_t take_counter(std::uint32_t capacity, bool throws) {
-  permit_table& table = permits();
-  const std::lock_guard lock(table.mutex);
-  std::uint32_t number = 0;
-  if (!table.free.empty()) {
-    number = table.free.back();
-    table.free.pop_back();
-  } else {
-    if (table.used == UINT32_MAX) {
-      throw std::bad_alloc();
-    }
-    permit_counter*& chunk = counter_chunks[table.used >> counter_bits];
-    if (chunk == nullptr) {
-      table.free.reserve(table.free.capacity() + chunk_size);  // so that giving back cannot fail
-      __atomic_store_n(&chunk, new permit_counter[chunk_size], __ATOMIC_RELEASE);
-    }
-    number = table.used++;
-  }
-  permit_counter& word = counter_at(number);
-  word.capacity.store(capacity, std::memory_order_relaxed);
-  word.throws.store(throws, std::memory_order_relaxed);
-  word.logs_again_at.store(0, std::memory_order_relaxed);
-  table.last_ticket += table.last_ticket == UINT32_MAX ? 2 : 1;
-  word.reset(table.last_ticket);
-  return number;
-}
-
-void give_back_counter(std::uint32_t number) noexcept {
-  permit_table& table = permits();
-  const std::lock_guard lock(table.mutex);
-  table.free.push_back(number);
-}
-
 // An overflow is logged again after a pause of this length.
 constexpr duration overflow_rest = duration::seconds(10);
-
-enum class permit_state : std::uint8_t { reserved, full, gone };
-
-bool has_counter(const actor_handle& actor, std::uint32_t number) noexcept {
-  return __atomic_load_n(&actor.actor->permits, __ATOMIC_ACQUIRE) == number &&
-         __atomic_load_n(&actor.actor->generation, __ATOMIC_ACQUIRE) == actor.generation;
-}
-
-constexpr std::uint32_t count_in(std::uint64_t state) noexcept {
-  return static_cast<std::uint32_t>(state);
-}
-
-inline permit_state reserve(const actor_handle& to, bool is_urgent) noexcept {
-  const std::uint32_t number = __atomic_load_n(&to.actor->permits, __ATOMIC_ACQUIRE);
-  if (number == 0) {
-    return permit_state::gone;
-  }
-  permit_counter& word = counter_at(number);
-  std::atomic<std::uint64_t>& state = is_urgent ? word.urgent_state : word.state;
-  std::uint64_t seen = state.load(std::memory_order_acquire);
-  do {
-    if (seen >> 32 == 0 || !has_counter(to, number)) {
-      return permit_state::gone;
-    }
-    if (count_in(seen) >= word.capacity.load(std::memory_order_relaxed)) {
-      return permit_state::full;
-    }
-  } while (!state.compare_exchange_weak(seen, seen + 1, std::memory_order_acq_rel,
-                                        std::memory_order_acquire));
-  return permit_state::reserved;
-}
-
-bool throws_when_full(const actor_handle& actor) noexcept {
-  const std::uint32_t number = __atomic_load_n(&actor.actor->permits, __ATOMIC_ACQUIRE);
-  return number != 0 && counter_at(number).throws.load(std::memory_order_relaxed) &&
-         has_counter(actor, number);
-}
-
-inline void unreserve(const actor_handle& to, bool is_urgent) noexcept {
-  const std::uint32_t number = __atomic_load_n(&to.actor->permits, __ATOMIC_ACQUIRE);
-  if (number == 0) {
-    return;
-  }
-  permit_counter& word = counter_at(number);
-  std::atomic<std::uint64_t>& state = is_urgent ? word.urgent_state : word.state;
-  std::uint64_t seen = state.load(std::memory_order_acquire);
-  while (count_in(seen) != 0 && has_counter(to, number) &&
-         !state.compare_exchange_weak(seen, seen - 1, std::memory_order_acq_rel,
-                                      std::memory_order_acquire)) {
-  }
-}
 
 // The reply to a blocked sender whose message was accepted. It is an error code without a value,
 // because a value for a sender that no longer waits would become a dead letter.
 struct accepted {};
 constexpr errc accepted_code = errc::no_reply;
 
-void resume_sender(ask_state* sender, errc failure) noexcept {
-  if (begin_reply(sender, reply_operations_of<accepted>)) {
-    send_reply(sender, failure);
+// The receiver and a `waiting_send` each have a reference to the ask. The first one that claims it
+// ends the wait, and the other one releases its reference here.
+[[nodiscard]] bool claim_sender(ask_state* sender) noexcept {
+  if (__atomic_exchange_n(&sender->has_replier, std::uint8_t{1}, __ATOMIC_ACQ_REL) == 0) {
+    return true;
   }
+  drop_reference(sender);
+  return false;
 }
 
+// The sender has a permit.
 void accept(worker& worker, blocked_send& waiting) noexcept {
   envelope* message = std::exchange(waiting.message, nullptr);
+  ask_state* const sender = std::exchange(waiting.sender, nullptr);
+  if (!claim_sender(sender)) {
+    unreserve({message->actor, message->generation, 0}, message->operations->is_urgent);
+    discard(message);
+    return;
+  }
   message->flags |= envelope::has_permit;
   worker.deliver(message);
-  resume_sender(std::exchange(waiting.sender, nullptr), accepted_code);
+  send_reply(sender, accepted_code);
 }
 
 // Gives free permits to blocked senders, in order.
@@ -193,34 +65,75 @@ inline void accept_blocked_sends(worker& worker, cell* actor, bool is_urgent) no
 }
 
 void refuse(worker& worker, blocked_send& waiting, dead_letter_reason reason) noexcept {
+  envelope* const message = std::exchange(waiting.message, nullptr);
+  ask_state* const sender = std::exchange(waiting.sender, nullptr);
+  if (!claim_sender(sender)) {
+    discard(message);
+    return;
+  }
   ++worker.arrived;
-  worker.to_dead_letters(std::exchange(waiting.message, nullptr), reason);
-  resume_sender(std::exchange(waiting.sender, nullptr), errc::dead_target);
+  worker.to_dead_letters(message, reason);
+  send_reply(sender, errc::dead_target);
+}
+
+[[nodiscard]] bool is_cancelled(const blocked_send& waiting) noexcept {
+  return __atomic_load_n(&waiting.sender->has_replier, __ATOMIC_ACQUIRE) != 0;
+}
+
+// The entries leave the list before they are destroyed, because a destructor may send.
+void remove_cancelled_sends(std::list<blocked_send>& blocked) noexcept {
+  std::list<blocked_send> cancelled;
+  for (auto next = blocked.begin(); next != blocked.end();) {
+    if (const auto each = next++; is_cancelled(*each)) {
+      cancelled.splice(cancelled.end(), blocked, each);
+    }
+  }
 }
 
 }  // namespace
 
 blocked_send::~blocked_send() {
-  if (message != nullptr) {
-    to_dead_letters(nullptr, message, dead_letter_reason::system_terminated);
+  if (sender == nullptr) {
+    return;
   }
-  if (sender != nullptr) {
-    resume_sender(sender, errc::system_terminated);
+  if (claim_sender(sender)) {
+    to_dead_letters(nullptr, message, dead_letter_reason::system_terminated);
+    send_reply(sender, errc::system_terminated);
+  } else {
+    discard(message);
   }
 }
 
-void bind_mailbox(cell* actor, const mailbox& to) {
+void bind_mailbox(cell* actor, const mailbox& to, std::uint16_t exempt, bool is_own) {
+  rare_data& rare = rare_data_of(actor);
   auto made = std::make_unique<mailbox_bound>();
   made->capacity = to.capacity & ~counts_handled;
+  made->exempt = exempt;
   const bool throws = to.overflow == overflow::throw_error;
   made->overflow = throws ? overflow::backpressure : to.overflow;
   made->counts_current = (to.capacity & counts_handled) != 0;
   if (made->overflow == overflow::backpressure) {
-    made->record = take_counter(made->capacity, throws);
-    __atomic_store_n(&actor->permits, made->record, __ATOMIC_RELEASE);
+    made->record = take_counter(made->capacity, throws, is_own);
   }
-  rare_data_of(actor).bound = std::move(made);
+  const std::uint32_t permits = made->record == 0 && !is_own ? drops_in_transit : made->record;
+  rare.bound = std::move(made);
+  __atomic_store_n(&actor->permits, permits, __ATOMIC_RELEASE);
   actor->flags |= bounded;
+}
+
+bool acquire_missing_permit(envelope* message) noexcept {
+  const std::uint32_t number = counter_number_of(message->actor);
+  if (number == 0 || !counts_towards_capacity(message, 0) ||
+      (message->flags & envelope::has_permit) != 0 ||
+      counter_at(number).is_own.load(std::memory_order_relaxed)) {
+    return true;
+  }
+  const permit_state state =
+      reserve({message->actor, message->generation, 0}, message->kind == envelope_kind::urgent);
+  if (state == permit_state::reserved) {
+    message->flags |= envelope::has_permit;
+  }
+  return state != permit_state::full;
 }
 
 void unbind_mailbox(worker& worker, cell* actor) noexcept {
@@ -230,6 +143,8 @@ void unbind_mailbox(worker& worker, cell* actor) noexcept {
   mailbox_bound& bound = *actor->rare->bound;
   if (bound.record != 0) {
     counter_at(bound.record).reset(0);
+  } else {
+    end_transit(actor);
   }
   for (bounded_class* const each : {&bound.urgent, &bound.ordinary}) {
     while (!each->blocked_sends.empty()) {
@@ -241,7 +156,9 @@ void unbind_mailbox(worker& worker, cell* actor) noexcept {
 }
 
 void free_bound(cell* actor) noexcept {
-  if ((actor->flags & bounded) != 0 && actor->rare->bound->record != 0) {
+  if (load(actor->permits) == drops_in_transit) {  // the spawn has failed
+    end_transit(actor);
+  } else if ((actor->flags & bounded) != 0 && actor->rare->bound->record != 0) {
     store(actor->permits, 0U);
     counter_at(actor->rare->bound->record).reset(0);
     give_back_counter(actor->rare->bound->record);
@@ -251,7 +168,7 @@ void free_bound(cell* actor) noexcept {
 // Logs a slow receiver once, until its mailbox has not overflowed for a while. The time is set
 // before the line is written, because the line may be sent to the same receiver.
 static void log_overflow(system_services& system, const actor_handle& actor) noexcept {
-  const std::uint32_t number = __atomic_load_n(&actor.actor->permits, __ATOMIC_ACQUIRE);
+  const std::uint32_t number = counter_number_of(actor.actor);
   if (number == 0) {
     return;
   }
@@ -378,7 +295,7 @@ void end_current(worker& worker, cell* actor) noexcept {
 }
 
 std::uint32_t waiting_at(const actor_handle& actor) noexcept {
-  const std::uint32_t number = __atomic_load_n(&actor.actor->permits, __ATOMIC_ACQUIRE);
+  const std::uint32_t number = counter_number_of(actor.actor);
   if (number == 0 || !has_counter(actor, number)) {
     return 0;
   }
@@ -473,16 +390,40 @@ void end_callback_send(ask_state* offered, errc failure) noexcept {
 
 }  // namespace
 
-void block_until_permit(envelope* message, void* callback,
-                        void (*then)(void* callback, errc failure)) {
+ask_state* block_until_permit(envelope* message, void* callback,
+                              void (*then)(void* callback, errc failure)) {
   auto* end = ::new (allocate_block(sizeof(blocked_send_end))) blocked_send_end{callback, then};
   ask_state* block =
       open_future(*home_of(message->actor), reply_operations_of<accepted>, duration::max());
+  add_reference(block);
   on_reply(block, end, &end_callback_send);
   post(make_system_message<blocked_send>(system_message::blocked_send,
                                          {message->actor, message->generation, 0}, message, block));
+  return block;
 }
 
 void end_blocked_send(ask_state* offered) noexcept { release_asker(offered); }
 
 }  // namespace casty::detail
+
+casty::waiting_send::~waiting_send() {
+  if (blocked_ != nullptr) {
+    detail::drop_reference(blocked_);
+  }
+}
+
+// The worker of the receiver destroys the message.
+bool casty::waiting_send::cancel() noexcept {
+  using namespace detail;
+  ask_state* const sender = std::exchange(blocked_, nullptr);
+  if (sender == nullptr || !claim_sender(sender)) {
+    return false;
+  }
+  const auto remove = [](worker& /*worker*/, cell* receiver, worker_call& /*call*/) {
+    remove_cancelled_sends(receiver->rare->bound->ordinary.blocked_sends);
+    remove_cancelled_sends(receiver->rare->bound->urgent.blocked_sends);
+  };
+  post(make_system_message<worker_call>(system_message::call, to_, remove));
+  send_reply(sender, errc::mailbox_full);
+  return true;
+}

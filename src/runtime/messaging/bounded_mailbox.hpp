@@ -1,5 +1,6 @@
 /// Bounded mailboxes: permits, and senders that wait for them. The actor's worker counts permits.
-/// With backpressure, senders take permits on any thread.
+/// With backpressure, senders take permits on any thread. For the other policies, see also
+/// mailbox_transit.hpp.
 #pragma once
 
 #include <cstdint>
@@ -7,6 +8,7 @@
 
 #include "casty/core/mailbox.hpp"
 #include "casty/core/pending_send.hpp"
+#include "runtime/messaging/mailbox_transit.hpp"
 #include "runtime/state/worker.hpp"
 
 namespace casty::detail {
@@ -47,7 +49,8 @@ struct bounded_class {
   std::list<blocked_send> blocked_sends;
 };
 
-// The bound of a mailbox. Threads: the actor's worker, except for the counter that `record` names.
+// The bound of a mailbox. Threads: the actor's worker, except for the counter that `record` names,
+// and for `transit`.
 struct mailbox_bound {
   std::uint32_t capacity = 0;
   casty::overflow overflow = casty::overflow::drop_new;
@@ -57,14 +60,25 @@ struct mailbox_bound {
   bool has_current = false;
   bounded_class ordinary;
   bounded_class urgent;
+  mailbox_transit transit;
 
   [[nodiscard]] bounded_class& class_of(bool is_urgent) noexcept {
     return is_urgent ? urgent : ordinary;
   }
 };
 
-// Gives a new actor its bound, before another thread has a ref to the actor.
-void bind_mailbox(cell* actor, const mailbox& to);
+[[nodiscard]] inline bool counts_towards_capacity(const envelope* message,
+                                                  std::uint16_t exempt) noexcept {
+  return (message->kind == envelope_kind::message || message->kind == envelope_kind::urgent) &&
+         (message->flags & envelope::passes_bound) == 0 && message->tag >= exempt;
+}
+
+// Gives a new actor its bound, before another thread has a ref to the actor. No handler of the
+// program blocks the thread of casty's own actors, so only their worker applies the capacity.
+void bind_mailbox(cell* actor, const mailbox& to, std::uint16_t exempt, bool is_own);
+// Acquires the permit for a message from another thread, if its sender has not done so, as for a
+// reply or a message of another node. False if the mailbox with backpressure is full.
+[[nodiscard]] bool acquire_missing_permit(envelope* message) noexcept;
 // Called when the actor stops. Later messages are not refused, but become dead letters. Blocked
 // sends end with an error.
 void unbind_mailbox(worker& worker, cell* actor) noexcept;

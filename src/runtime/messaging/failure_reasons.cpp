@@ -20,6 +20,7 @@ namespace {
 struct failure_note {
   std::uint64_t reason_key = 0;  // 0: none
   failure_facts facts = {};
+  errc failure = {};  // the asker may have ended with another one, such as a timeout
 };
 constexpr std::uint8_t replier_with_note = 2;
 static_assert(sizeof(ask_state) + sizeof(failure_note) <= reply_bytes<char>);
@@ -29,12 +30,13 @@ void write_failure_note(ask_state* block, const failure_note& note) noexcept {
   __atomic_store_n(&block->has_replier, replier_with_note, __ATOMIC_RELEASE);
 }
 
-failure_note failure_note_in(const ask_state* block) noexcept {
+// A replier may still write its note while a future expires.
+failure_note failure_note_in(const ask_state* block, errc failure) noexcept {
   failure_note note;
   if (__atomic_load_n(&block->has_replier, __ATOMIC_ACQUIRE) == replier_with_note) {
     std::memcpy(&note, reinterpret_cast<const char*>(block + 1), sizeof(note));
   }
-  return note;
+  return note.failure == failure ? note : failure_note();
 }
 
 constinit std::atomic<bool> are_reasons_blank = false;
@@ -120,7 +122,10 @@ blanked_reasons::~blanked_reasons() { are_reasons_blank = false; }
 
 void attach_reason(ask_state* block, errc failure, failure_facts facts) noexcept {
   if (current_reason_key != 0 || facts != failure_facts()) {
-    write_failure_note(block, {traits_of(failure).has_reason ? current_reason_key : 0, facts});
+    const errc_traits traits = traits_of(failure);
+    const bool is_given = facts.cause == failure_cause::given;
+    write_failure_note(block, {traits.has_reason || is_given ? current_reason_key : 0,
+                               traits.has_facts || is_given ? facts : failure_facts(), failure});
   }
 }
 
@@ -135,13 +140,12 @@ void fail_ask(const ask_state* ask, errc failure, failure_facts facts,
   }
 }
 
-// A replier may still write its note while a future expires.
 failure_facts facts_of_ask(const ask_state* block, errc failure) noexcept {
-  return traits_of(failure).has_facts ? failure_note_in(block).facts : failure_facts();
+  return failure_note_in(block, failure).facts;
 }
 
 std::string reason_of_ask(const ask_state* block, errc failure) noexcept {
-  const std::uint64_t key = traits_of(failure).has_reason ? failure_note_in(block).reason_key : 0;
+  const std::uint64_t key = failure_note_in(block, failure).reason_key;
   return key == 0 ? std::string() : reason_table().find(key);
 }
 

@@ -43,10 +43,10 @@ void fail_ask(const ask_state* ask, errc failure, failure_facts facts,
 inline void fail_with_reason(const ask_state* ask, errc failure, std::string_view reason) noexcept {
   fail_ask(ask, failure, {}, reason);
 }
-/// For an ask that has ended with `failure`. The block is not read after a timeout.
+/// For an ask that has ended with `failure`.
 [[nodiscard]] failure_facts facts_of_ask(const ask_state* block, errc failure) noexcept;
 /// For an ask that has ended with `failure`. Empty if it has no reason, or if thousands of other
-/// reasons have followed. The block is only read for a code that takes a reason.
+/// reasons have followed.
 [[nodiscard]] std::string reason_of_ask(const ask_state* block, errc failure) noexcept;
 
 /// While an object of this class exists, all reasons of the process are empty. Tests use it to show

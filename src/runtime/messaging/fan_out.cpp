@@ -21,6 +21,7 @@
 #include "core/assert.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_deadlines.hpp"
+#include "runtime/messaging/ask_errors.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
@@ -259,7 +260,8 @@ class fan_out {
     for (const fan_out_part& each : parts) {
       const ask_failure failure = failure_of(each.ask, each.failure);  // also counts it
       common = each.failure == common ? common : errc::no_reply;
-      if (each.failure != errc::timeout && failed_++ == 0) {
+      const bool has_ended = each.failure != errc::timeout || is_given(failure);
+      if (has_ended && failed_++ == 0) {
         first_failure_ = failure;
       }
     }

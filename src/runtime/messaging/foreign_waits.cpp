@@ -26,6 +26,10 @@ class foreign_wait::return_notice {
   // Within a turn of its actor, the task continues at once, as the caller of `resume` expects.
   void on_resume() const noexcept {
     wait_->is_resumed_ = true;
+    wait_->has_result_ = true;
+    if (wait_->is_leaked_) {
+      wait_->dispose_of_result();
+    }
     const cell* const running = actor_in_turn();
     if (running != nullptr && handle_of(running) == wait_->actor_ &&
         wait_->phase_.exchange(phase::returned) == phase::taken) {
@@ -93,6 +97,22 @@ void foreign_wait::close() noexcept {
   destroy_wakeup(wakeup_);
 }
 
+void foreign_wait::leak() noexcept {
+  close();
+  is_leaked_ = true;
+  dispose_of_result();
+}
+
+void foreign_wait::dispose_of_result() noexcept {
+  if (!has_result_.exchange(false) || disposal_.dispose == nullptr) {
+    return;
+  }
+  try {
+    disposal_.dispose(disposal_.awaiter);
+  } catch (...) {  // NOLINT(bugprone-empty-catch): no task is left to handle the failure
+  }
+}
+
 // True if `task` is the waiting task, or awaits it through other tasks.
 bool foreign_wait::suspends(const task_promise_base& task) const noexcept {
   const task_promise_base* each = promise_;
@@ -112,7 +132,9 @@ void foreign_wait::discard_relay() noexcept {
 
 foreign_slot::~foreign_slot() {
   if (wait_ != nullptr) {
-    std::exchange(wait_->slot_reference_, nullptr)->close();
+    const std::shared_ptr<foreign_wait> wait = std::exchange(wait_->slot_reference_, nullptr);
+    wait->close();
+    wait->dispose_of_result();
   }
 }
 
@@ -138,7 +160,7 @@ relay_handle foreign_slot::begin(std::coroutine_handle<> task, task_promise_base
 }
 
 // The notice of another thread arrives after this turn, so the ask is awaited in time.
-bool foreign_slot::suspend(bool is_handle_taken) noexcept {
+bool foreign_slot::suspend(bool is_handle_taken, result_disposal disposal) noexcept {
   wait_->list_->current = std::move(wait_->outer_);
   if (!is_handle_taken) {
     wait_->discard_relay();
@@ -148,6 +170,7 @@ bool foreign_slot::suspend(bool is_handle_taken) noexcept {
     wait_->close();
     return false;
   }
+  wait_->disposal_ = disposal;
   // If the library waits for casty, observers show that wait.
   const ask_state*& shown = wait_->actor_.actor->rare->awaited;
   const ask_state* const of_guest = wait_->guests == 0 ? nullptr : shown;
@@ -156,8 +179,12 @@ bool foreign_slot::suspend(bool is_handle_taken) noexcept {
   return true;
 }
 
-void foreign_slot::throw_if_destroyed() const {
-  if (wait_ != nullptr && !wait_->is_resumed_) {
+void foreign_slot::resume() const {
+  if (wait_ == nullptr) {
+    return;
+  }
+  wait_->has_result_ = false;
+  if (!wait_->is_resumed_) {
     throw error(errc::no_reply, std::string(wait_->name()) +
                                     " has destroyed the coroutine handle instead of resuming it");
   }

@@ -49,6 +49,8 @@ class foreign_wait : public std::enable_shared_from_this<foreign_wait> {
   void complete() noexcept;
   /// Removes the wait from its actor.
   void close() noexcept;
+  /// The task is never destroyed. So the thread that resumes the handle disposes of the result.
+  void leak() noexcept;
 
   /// The suspended guests that the library's code has started during this wait.
   std::atomic<unsigned> guests = 0;
@@ -64,6 +66,8 @@ class foreign_wait : public std::enable_shared_from_this<foreign_wait> {
   static relay relay_for_library(std::unique_ptr<return_notice> notice);
   [[nodiscard]] bool suspends(const task_promise_base& task) const noexcept;
   void discard_relay() noexcept;
+  // Does nothing unless the library has resumed the handle, and no call has taken the result.
+  void dispose_of_result() noexcept;
 
   actor_handle actor_;
   std::coroutine_handle<> task_;
@@ -72,6 +76,9 @@ class foreign_wait : public std::enable_shared_from_this<foreign_wait> {
   bool is_cancellable_;
   bool is_resumed_ = false;  // written before `phase_` becomes `returned`
   std::atomic<bool> is_cancelled_ = false;
+  std::atomic<bool> is_leaked_ = false;
+  std::atomic<bool> has_result_ = false;  // from the library's resumption until it is taken
+  result_disposal disposal_;              // set if the task has suspended
   std::atomic<phase> phase_ = phase::offered;
   ask_handle ask_;                  // its end wakes the actor; null once the wait is closed
   relay_handle relay_;              // belongs to the library

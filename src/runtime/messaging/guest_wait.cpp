@@ -181,11 +181,12 @@ void await_permit(envelope* message, std::coroutine_handle<> waiting, task_promi
   }
   using reference = std::shared_ptr<guest_wait>;
   attach_trace(message);
-  block_until_permit(message, new reference(guest_wait::begin(waiting, slot)),
-                     [](void* argument, errc failure) {
-                       const std::unique_ptr<reference> wait(static_cast<reference*>(argument));
-                       (*wait)->notify(failure);
-                     });
+  const auto notify = [](void* argument, errc failure) {
+    const std::unique_ptr<reference> wait(static_cast<reference*>(argument));
+    (*wait)->notify(failure);
+  };
+  drop_reference(
+      block_until_permit(message, new reference(guest_wait::begin(waiting, slot)), notify));
 }
 
 errc incomplete_error(const ask_state* block, const guest_wait* guest) noexcept {

@@ -52,6 +52,9 @@ void end_pipe(pipe* mapper, void (*end_open_ask)(ask_state*) noexcept) noexcept 
 
 void link_pipe(cell* actor, pipe* mapper, envelope* holder) {
   pipe*& first = rare_data_of(actor).piped;
+  if (actor->rare->states != nullptr) [[unlikely]] {
+    mapper->stamp = stamp_new_work(actor, work_kind::pipe) & stamp_mask;
+  }
   mapper->holder = holder;
   mapper->next = first;
   mapper->link = &first;
@@ -80,6 +83,22 @@ void discard_pipe(cell* actor, pipe* mapper) noexcept {
   end_pipe(mapper, &release_asker);
 }
 
+// The list begins with the newest pipe. The destructor of a mapper may change it.
+bool discard_pipes(cell* actor, const ending_work& ending) noexcept {
+  const work_stamp oldest = ending.includes(0) ? 0 : ending.first_of_states;
+  bool has_discarded = false;
+  for (pipe* mapper = actor->rare->piped; mapper != nullptr && mapper->stamp >= oldest;) {
+    if (ending.includes(mapper->stamp)) {
+      discard_pipe(actor, mapper);
+      has_discarded = true;
+      mapper = actor->rare->piped;
+    } else {
+      mapper = mapper->next;
+    }
+  }
+  return has_discarded;
+}
+
 void drop_piped_reply(ask_state* block) noexcept {
   if (block->waiting != nullptr) {
     destroy_pipe(static_cast<pipe*>(block->waiting));
@@ -92,10 +111,15 @@ envelope* unwrap_piped_reply(cell* actor, envelope* message) {
   const actor_handle self = handle_of(actor);
   envelope* made = nullptr;
   const auto map = [&](pipe* mapper, ask_state* block, const ask_failure& failure) {
-    if (actor->rare->traces != nullptr) [[unlikely]] {
-      return map_in_trace(actor, mapper, block, failure);
+    work_origin& origin = worker::current()->origin;
+    origin.has_key = false;  // unless the pipe has one
+    envelope* const mapped = actor->rare->traces != nullptr
+                                 ? map_in_trace(actor, mapper, block, failure)
+                                 : mapper->make(mapper, self, block, failure);
+    if (mapped != nullptr) {
+      origin.set(work_kind::pipe, mapper->stamp, mapped);
     }
-    return mapper->make(mapper, self, block, failure);
+    return mapped;
   };
   if (message->kind == envelope_kind::reply) {
     ask_state* block = ask_of(message);

@@ -9,8 +9,23 @@
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/messaging/late_mail.hpp"
+#include "runtime/messaging/stashed_results.hpp"
 
 namespace casty::detail {
+
+namespace {
+
+// For an entry that can be in the stash.
+[[nodiscard]] const message_operations& type_in_entry(envelope* entry) noexcept {
+  if (entry->kind != envelope_kind::system) {
+    return *entry->operations;
+  }
+  return entry->tag == tag_of(system_message::stashed_result)
+             ? *payload_of<stashed_result>(entry).origin.type
+             : *payload_of<identified_message>(entry).message->operations;
+}
+
+}  // namespace
 
 bool is_urgent_entry(envelope* entry) noexcept {
   const pipe* mapper = nullptr;
@@ -18,8 +33,9 @@ bool is_urgent_entry(envelope* entry) noexcept {
     mapper = static_cast<const pipe*>(ask_of(entry)->waiting);
   } else if (entry->kind != envelope_kind::system) {
     return entry->operations->is_urgent;
-  } else if (entry->tag == tag_of(system_message::identified_request)) {
-    return payload_of<identified_message>(entry).message->operations->is_urgent;
+  } else if (entry->tag == tag_of(system_message::identified_request) ||
+             entry->tag == tag_of(system_message::stashed_result)) {
+    return type_in_entry(entry).is_urgent;
   } else if (entry->tag == tag_of(system_message::pipe)) {
     mapper = payload_of<piped_end>(entry).mapper;
   }
@@ -99,9 +115,7 @@ void return_urgent(cell* actor, envelope_queue& entries) noexcept {
              !released.empty()) {
     std::tie(front.current_position, entry) = *released.begin();
     released.erase(released.begin());
-    const bool has_id = entry->kind == envelope_kind::system;
-    front.current_type =
-        (has_id ? payload_of<identified_message>(entry).message : entry)->operations->name;
+    front.current_type = type_in_entry(entry).name;
   }
   if (front.urgent.empty()) {
     front.placeholder.flags = 0;

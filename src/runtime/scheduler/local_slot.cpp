@@ -270,6 +270,13 @@ bool local_slot::run_for(std::uint64_t id, duration budget) {
   return id_ == id && !is_running() && is_due();
 }
 
+bool local_slot::repeat_request(std::uint64_t id) noexcept {
+  const slot_lock lock(mutex_);
+  const bool is_first = id_ == id && tenant_.waker.note_refused_run();
+  settle();
+  return is_first;
+}
+
 void local_slot::run(std::uint64_t id) {
   if (worker::is_worker_thread()) {
     throw error(errc::would_block, "an actor cannot call local_worker::run()");

@@ -45,6 +45,8 @@ class local_slot final : public loop_duty,
 
   // The functions of `local_worker`. `close` is its destructor.
   bool run_for(std::uint64_t id, duration budget);
+  /// Follows a `local_run` that was refused. Returns true for the first time since a run.
+  [[nodiscard]] bool repeat_request(std::uint64_t id) noexcept;
   void run(std::uint64_t id);
   void stop(std::uint64_t id) noexcept;
   void close(std::uint64_t id) noexcept;

@@ -27,6 +27,12 @@ std::int64_t loop_waker::next_request(std::int64_t due) const noexcept {
   return has_run_ ? INT64_MAX : (duration::nanoseconds(due) + first_run_patience).count();
 }
 
+bool loop_waker::note_refused_run() noexcept {
+  is_requested_ = false;
+  retry_at_ = (loop_thread::now() + wake_retry_interval).count();
+  return !std::exchange(is_refused_, true);
+}
+
 bool loop_waker::request_run(std::unique_lock<std::mutex>& lock) noexcept {
   const std::shared_ptr<local_wake> called = wake_;
   const bool is_retry = std::exchange(retry_at_, 0) != 0;

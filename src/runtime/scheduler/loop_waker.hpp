@@ -29,13 +29,17 @@ class loop_waker {
   void note_run() noexcept {
     is_requested_ = false;
     has_run_ = true;
+    is_refused_ = false;
   }
+  /// The loop has called back on a wrong thread. Returns true for the first time since a run.
+  [[nodiscard]] bool note_refused_run() noexcept;
 
  private:
   std::shared_ptr<local_wake> wake_;
   bool is_requested_ = false;  // and no run has followed
   bool has_run_ = false;
-  std::int64_t retry_at_ = 0;  // not 0 if the last call has thrown
+  bool is_refused_ = false;
+  std::int64_t retry_at_ = 0;  // not 0 if the last call has thrown, or was in vain
 };
 
 }  // namespace casty::detail

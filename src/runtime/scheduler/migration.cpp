@@ -496,11 +496,12 @@ void worker::take_from_migrated(cell* parent, cell* child) noexcept {
 }
 
 void worker::forget_migrated(cell* parent, cell* child) noexcept {
+  const actor_handle ended = parent->rare->migrated_children[child->next_sibling];
   take_from_migrated(parent, child);
   if (child->operations != &leaked_state) [[likely]] {
     free_cell(child);
   }
-  child_is_gone(parent);
+  child_is_gone(parent, ended);
 }
 
 // Frees the cell of an actor that has stopped. For a migrated actor, the worker of its parent does

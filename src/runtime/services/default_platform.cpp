@@ -85,6 +85,7 @@ void default_platform::run(unsigned worker) {
         name_this_thread("casty-work-", worker);
       } else {
         name_this_thread("casty-ded-", worker - shared_);
+        attributes_.apply();
       }
       begin_work();
       loops_->run(worker);

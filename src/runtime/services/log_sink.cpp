@@ -9,6 +9,7 @@
 #include <typeinfo>
 #include <utility>
 
+#include "core/error_detail.hpp"
 #include "runtime/services/effect_sink.hpp"
 #include "runtime/services/log_thread.hpp"
 #include "runtime/services/printable_text.hpp"
@@ -117,6 +118,16 @@ std::string text_of(logger::fields fields) {
     append_value(text, field.value);
   }
   return text;
+}
+
+error error_of_exception(const std::exception_ptr& failure) {
+  try {
+    std::rethrow_exception(failure);
+  } catch (const error& failed) {
+    return error(failed.code(), text_after_code(failed));
+  } catch (...) {
+    return error(errc::handler_failed, text_of_exception(failure));
+  }
 }
 
 std::string text_of_exception(const std::exception_ptr& failure) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "casty/core/error.hpp"
 #include "casty/runtime/detail/exception_text.hpp"
 #include "casty/runtime/log.hpp"
 
@@ -18,6 +19,9 @@ namespace casty::detail {
 
 /// Formats fields as log lines show them: "key=value key=value".
 [[nodiscard]] std::string text_of(logger::fields fields);
+
+/// The code and the text of an exception. The code of a foreign one is `handler_failed`.
+[[nodiscard]] error error_of_exception(const std::exception_ptr& failure);
 
 /// @thread  Any.
 struct log_sink {

@@ -205,6 +205,9 @@ struct system_measures {
   log_limit dead_letter_log;
   log_limit journal_log;
   log_limit poison_log;
+  log_limit lost_work_log;
+  log_limit lost_failure_log;
+  log_limit twin_log;
   locked<std::set<const void*>> unproven_states;            // the types that were logged
   locked<std::map<std::string, unsigned>> snapshot_checks;  // counts, by the check and the type
   stuck_reasons stuck_work;

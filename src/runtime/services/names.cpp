@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "casty/core/error.hpp"
+#include "casty/core/terminated.hpp"
 #include "runtime/services/printable_text.hpp"
 
 namespace casty::detail {
@@ -17,6 +18,7 @@ struct path_text {
   std::uint64_t number;  // of an actor below `last` that has no step of its own; or 0
   // Written when it is first read. Most paths of stopped actors never are.
   mutable std::atomic<const std::string*> text;
+  std::exception_ptr failure = nullptr;  // that has ended the actor
 };
 
 namespace {
@@ -118,6 +120,10 @@ std::string_view view(const path_text* path) noexcept {
     delete written;  // another thread was first
   }
   return *text;
+}
+
+void set_failure(path_text* path, std::exception_ptr failure) noexcept {
+  path->failure = std::move(failure);
 }
 
 path_text* make_path(path_step* last, std::uint64_t number) {
@@ -261,3 +267,7 @@ path_step* name_table::find(std::uint64_t number) noexcept {
 }
 
 }  // namespace casty::detail
+
+std::exception_ptr casty::terminated::failure() const noexcept {
+  return ref.known_ == nullptr ? nullptr : ref.known_->failure;
+}

@@ -6,6 +6,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <exception>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -50,6 +51,9 @@ void release(path_step* step) noexcept;
 /// The path that ends with `last`, or with an actor below `last` that has a number but no name.
 /// Takes over the reference to `last`, even if it throws.
 [[nodiscard]] path_text* make_path(path_step* last, std::uint64_t number = 0);
+
+/// For `terminated::failure`. No other thread may have the path yet.
+void set_failure(path_text* path, std::exception_ptr failure) noexcept;
 
 /// @throws  `casty::error` with bad_name. An empty name is valid, and means no name.
 void check_name(std::string_view name);

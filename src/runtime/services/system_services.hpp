@@ -13,6 +13,7 @@
 #include "casty/runtime/system.hpp"
 #include "runtime/services/effect_sink.hpp"
 #include "runtime/services/event_bus.hpp"
+#include "runtime/services/failure_history.hpp"
 #include "runtime/services/left_out_lines.hpp"
 #include "runtime/services/log_sink.hpp"
 #include "runtime/services/measures.hpp"
@@ -76,6 +77,7 @@ struct system_services {
   casty::platform platform;
   std::shared_ptr<default_platform> owned_platform;  // null if another one was given
   name_table names;
+  failure_history recent_failures;
   event_bus events;
   log_sink log;
   worker_inbox* first_inbox = nullptr;

@@ -44,6 +44,8 @@ enum class system_message : std::uint16_t {
   stop_when_idle,        // stops an actor behind the messages in its mailbox
   identified_request,    // a message with an id: see identified_request.hpp
   reminder,              // a message of a behavior to itself: see reminder.hpp
+  stashed_result,        // a stashed message of a timer, pipe or watch: see stashed_results.hpp
+  transit,               // messages for a mailbox that drops some: see mailbox_transit.hpp
   set_timer,             // starts a timer of the system
   cancel_timer,
   terminate,  // stops all actors of the worker
@@ -75,6 +77,7 @@ struct worker_call {
 // From a child on another worker. The parent is alive, because it stops after its children.
 struct child_failure {
   std::exception_ptr failure;
+  actor_handle child;
 };
 struct sibling_action {
   bool stops;  // false: it restarts

@@ -34,6 +34,7 @@ struct engine final : worker_pool {
   bool drain(duration deadline);
   bool terminate(duration deadline);
   bool run_until_signal();
+  void request_termination();
 
   duration shutdown_deadline;
   duration drain_timeout;
@@ -60,6 +61,7 @@ struct engine final : worker_pool {
   std::mutex terminate_mutex_;
   std::mutex signal_mutex_;
   std::vector<signal_wait*> signal_waits_;
+  std::atomic<bool> is_termination_requested_{false};
   std::atomic<bool> has_left_threads_{false};  // a thread still runs an actor, and uses this object
   std::atomic<bool> has_left_only_performers_{false};
 };

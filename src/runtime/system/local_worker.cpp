@@ -1,6 +1,7 @@
 #include "casty/runtime/local_worker.hpp"
 
 #include <atomic>
+#include <exception>
 #include <memory>
 #include <mutex>
 
@@ -13,6 +14,19 @@ namespace {
 
 // Unique in the process, so that no system accepts the worker of another one.
 constinit std::atomic<std::uint64_t> last_local_worker_id = 0;
+
+// An exception would pass through the code of the event loop, which may be written in C.
+void run_from_loop(detail::local_slot& slot, std::uint64_t id, duration budget,
+                   detail::worker_inbox& home) noexcept try {
+  (void)slot.run_for(id, budget);
+} catch (...) {
+  if (slot.repeat_request(id)) {
+    detail::use_system_of(home, [](const detail::system_services& system) {
+      system.log.write_exception("a local_run was refused, and wake will be called again",
+                                 std::current_exception());
+    });
+  }
+}
 
 }  // namespace
 
@@ -39,10 +53,11 @@ local_worker::local_worker(actor_system& system, const local_worker_options& opt
     using callback = detail::shared_function<void()>;
     state->wake = std::make_shared<detail::local_wake>();
     // The first call follows a spawn, and the destructor waits for the last one.
-    state->wake->call = callback([own = state.get(), options] {
-      options.wake(local_run(callback([slot = own->slot, id = own->id, budget = options.budget] {
-        std::shared_ptr(slot)->run_for(id, budget);
-      })));
+    state->wake->call = callback([own = state.get(), options, home = engine.first_inbox] {
+      options.wake(
+          local_run(callback([slot = own->slot, id = own->id, budget = options.budget, home] {
+            run_from_loop(*std::shared_ptr(slot), id, budget, *home);
+          })));
     });
   }
   state->slot = engine.locals->open(state->id, state->wake, !options.bind_on_first_run,

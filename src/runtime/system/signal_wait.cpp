@@ -138,7 +138,7 @@ bool engine::run_until_signal() {
       const std::lock_guard lock(signal_mutex_);
       signal_waits_.push_back(&wait);
     }
-    if (is_terminating.load(std::memory_order_acquire)) {
+    if (is_terminating.load(std::memory_order_acquire) || is_termination_requested_) {
       wait.interrupt();
     }
     wait.run();
@@ -151,6 +151,11 @@ bool engine::run_until_signal() {
   }
   let_signals_end_first_process();  // the wait has removed all handlers
   return has_terminated && (link == nullptr || !link->has_lost_copies);
+}
+
+void engine::request_termination() {
+  is_termination_requested_ = true;
+  interrupt_signal_waits();
 }
 
 void engine::interrupt_signal_waits() {

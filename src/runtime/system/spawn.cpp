@@ -6,6 +6,7 @@
 
 #include "casty/runtime/context.hpp"
 #include "runtime/actor/interceptors.hpp"
+#include "runtime/actor/states.hpp"
 #include "runtime/messaging/bounded_mailbox.hpp"
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
@@ -71,8 +72,7 @@ cell* make_cell(system_services& system, worker_inbox* home, const spawn_request
   __atomic_store_n(&actor->parent, parent, __ATOMIC_RELEASE);
   give_number(actor, next_number(system));
   if (options.mailbox.capacity != 0 && options.mailbox.capacity != mailbox::as_configured) {
-    bind_mailbox(actor, options.mailbox);
-    actor->rare->bound->exempt = exempt_messages;
+    bind_mailbox(actor, options.mailbox, exempt_messages, is_own || exempt_messages != 0);
   }
   const bool has_layers = interceptor_of(first) != nullptr;
   if (has_layers || is_own || !name.empty()) {
@@ -203,6 +203,14 @@ actor_handle spawn_settled(worker& parent_worker, const spawn_request& request,
   return self_of(actor);
 }
 
+// Returns the child.
+actor_handle owned_by_state(cell* parent, const actor_handle& child) {
+  if (states_of(parent) != nullptr) [[unlikely]] {
+    note_child(parent, child);
+  }
+  return child;
+}
+
 // The mailbox of a routee in a pool that compares loads: senders count the messages that they send.
 mailbox counting(const mailbox& requested) {
   if (requested.capacity == 0 || requested.capacity == mailbox::as_configured) {
@@ -319,14 +327,14 @@ actor_handle spawn_child(cell* parent, behavior_base&& first, std::string_view n
   if (name.empty() && options.mailbox.capacity == mailbox::as_configured &&
       options.dispatcher == dispatcher::as_configured && first.operations() != nullptr &&
       interceptor_of(first) == nullptr && worker.may_spawn_plain() &&
-      !is_stopping_children(parent) && options.on.number() == 0) {
+      !is_stopping_children(parent) && options.on.number() == 0 && states_of(parent) == nullptr) {
     return worker.spawn_plain(parent, first);
   }
   const spawn_options settled = settled_options(worker.system, first, name, options);
-  if (involves_local_worker(worker, options)) {
-    return spawn_with_local_worker(worker, {parent, first, name, settled}, options.dispatcher);
-  }
-  return spawn_settled(worker, {parent, first, name, settled});
+  const spawn_request request{parent, first, name, settled};
+  return owned_by_state(parent, involves_local_worker(worker, options)
+                                    ? spawn_with_local_worker(worker, request, options.dispatcher)
+                                    : spawn_settled(worker, request));
 }
 
 actor_handle worker::spawn_routee(cell* parent, behavior_base&& first, const spawn_options& options,
@@ -337,15 +345,15 @@ actor_handle worker::spawn_routee(cell* parent, behavior_base&& first, const spa
   if (is_counted) {
     settled.mailbox = counting(settled.mailbox);
   }
-  if (involves_local_worker(*this, options)) {
-    return spawn_with_local_worker(*this, {parent, first, {}, settled}, options.dispatcher);
-  }
+  const spawn_request request{parent, first, {}, settled};
   actor_handle made;
-  if (&home != this && !wants_dedicated_thread(settled) &&
-      spawn_migrated(system, home, {parent, first, {}, settled}, made)) {
-    return made;
+  if (involves_local_worker(*this, options)) {
+    made = spawn_with_local_worker(*this, request, options.dispatcher);
+  } else if (&home == this || wants_dedicated_thread(settled) ||
+             !spawn_migrated(system, home, request, made)) {
+    made = spawn_settled(*this, request);
   }
-  return spawn_settled(*this, {parent, first, {}, settled});
+  return owned_by_state(parent, made);
 }
 
 actor_handle spawn_top(system_services* system, behavior_base&& first, std::string_view name,
@@ -412,9 +420,10 @@ actor_handle spawn_own_child(cell* parent, behavior_base&& first, std::string_vi
   worker* const home =
       options.pool == nullptr ? nullptr : options.pool->next_worker(current.system);
   actor_handle made;
-  return home != nullptr && spawn_migrated(current.system, *home, request, made)
-             ? made
-             : spawn_settled(current, request, options.may_share_workers);
+  if (home == nullptr || !spawn_migrated(current.system, *home, request, made)) {
+    made = spawn_settled(current, request, options.may_share_workers);
+  }
+  return owned_by_state(parent, made);
 }
 
 // The threads are taken from those of blocking actors, and are not given back.

@@ -3,6 +3,7 @@
 #include <new>
 #include <utility>
 
+#include "runtime/actor/death_watch.hpp"
 #include "runtime/system/engine.hpp"
 
 namespace casty {
@@ -54,6 +55,13 @@ bool actor_system::is_terminating() const noexcept {
 }
 
 bool actor_system::run_until_signal() { return engine_of(*services_).run_until_signal(); }
+
+void actor_system::request_termination() noexcept { engine_of(*services_).request_termination(); }
+
+future<terminated> actor_system::when_stopped(const any_ref& actor) {
+  return detail::ask_access::make<future<terminated>>(
+      detail::watch_with_future(*services_, detail::actor_handle(actor)));
+}
 
 actor_system::message_counts actor_system::counts() const noexcept {
   return pool_of(*services_).totals();

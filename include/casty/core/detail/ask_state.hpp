@@ -49,6 +49,7 @@ struct pipe {
   pipe* next = nullptr;        // next pipe of the same actor
   pipe** link = nullptr;       // the pointer in that list which points to this pipe
   bool is_urgent = false;      // the type of its message is urgent
+  std::uint64_t stamp : 56 = 0;  // see runtime/state/owned_work.hpp
 };
 
 // Threads: the reply and `failure` belong to the thread that has won the right to reply, later to
@@ -153,6 +154,12 @@ void add_reference(ask_state* block) noexcept;
 void drop_reference(ask_state* block) noexcept;
 // See `reply_to::is_late`.
 [[nodiscard]] bool is_late(const ask_state* block) noexcept;
+// For `reply_to::fail`. The first function releases the caller's reference, like `finish_reply`.
+void give_failure(ask_state* block, const error& failure) noexcept;
+void refuse_failure(cell* receiver, std::uint32_t generation, const message_operations& operations,
+                    const error& failure) noexcept;
+// @throws  `casty::error` with bad_argument if the error has no code.
+void check_failure(const error& failure);
 // Makes a reply without a waiting asker a dead letter.
 void refuse_reply(worker_inbox* home, const message_operations& operations) noexcept;
 

@@ -24,6 +24,21 @@ inline constexpr bool is_command_context = false;
 template <class Protocol>
 inline constexpr bool is_command_context<command_context<Protocol>&> = true;
 
+template <class Type>
+inline constexpr bool is_any_context = false;
+template <class Protocol>
+inline constexpr bool is_any_context<actor_context<Protocol>> = true;
+
+// True for a handler of `with_state` whose parameters are in the right order.
+template <class Shape, class Protocol, class State,
+          class Parameter = std::remove_cvref_t<typename Shape::state_parameter>>
+concept takes_another_state =
+    Shape::flaw == defect::arguments && rules<State>::changes_in_place &&
+    __is_same(typename rules<State>::state, State) && !__is_same(Parameter, void) &&
+    !__is_same(Parameter, State) && !is_any_context<Parameter> &&
+    accepts<Protocol, typename Shape::message> &&
+    (!Shape::takes_context || is_context<typename Shape::first, Protocol, State>);
+
 // True if a refused result would be valid for another message, or for another layout of this one.
 template <class Shape, class State>
 concept fails_to_reply =
@@ -55,6 +70,9 @@ consteval auto flaw_of() {
   } else if constexpr (is_command_context<typename Shape::first> &&
                        !is_context<command_context<Protocol>&, Protocol, State>) {
     return complaint<command_context_is_only_for_on_command, message>{};
+  } else if constexpr (takes_another_state<Shape, Protocol, State>) {
+    return complaint<handler_takes_another_state_than, message, State,
+                     std::remove_cvref_t<typename Shape::state_parameter>>{};
   } else if constexpr (Shape::flaw == defect::arguments) {
     return complaint<handler_must_take_context_then_state_then, message, Protocol>{};
   } else if constexpr (fails_to_reply<Shape, State> && is_nothing<typename Shape::result>) {

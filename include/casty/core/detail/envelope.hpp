@@ -27,6 +27,8 @@ struct cell_head {
   std::uint32_t generation;
   std::uint32_t permits;  // number of the permit counter (see bounded_mailbox.cpp), or 0
 };
+// In place of that number: the mailbox drops messages. See mailbox_transit.hpp.
+inline constexpr std::uint32_t drops_in_transit = UINT32_MAX;
 
 // Identifies one incarnation of an actor. `table` translates message positions in the protocol of a
 // narrowed ref to positions in the protocol of the actor.

@@ -15,6 +15,8 @@ enum class failure_cause : std::uint8_t {
   /// attempt was not applied, but an earlier one may have been.
   stale_attempt,
   stale_request,  ///< likewise, but no attempt with this number was applied
+  /// The program has chosen the code, so casty draws no conclusion from it, and does not retry.
+  given,
 };
 
 /// The code of an error does not have these facts, because programs test for the present codes. For

@@ -36,6 +36,8 @@ struct interceptor_operations {
   const behavior_base* (*inner)(const void* slot) noexcept;
   // True if `enter` may be called more than once.
   bool repeatable;
+  // True for `behaviors::state`.
+  bool is_state = false;
 };
 
 [[nodiscard]] inline const interceptor_operations* interceptor_of(

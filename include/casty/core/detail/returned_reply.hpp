@@ -103,12 +103,14 @@ concept converts_within = std::is_arithmetic_v<std::remove_cvref_t<Value>> &&
                           std::is_arithmetic_v<typename Reply::value_type> &&
                           !std::is_same_v<std::remove_cvref_t<Value>, typename Reply::value_type>;
 
+template <class Value, class Reply>
+concept stands_for_reply = (converts_to_reply<Value, Reply> && !converts_within<Value, Reply>) ||
+                           is_result_of<Value, Reply>;
+
 template <class Result, class Message>
 concept is_reply_for =
     !__is_trivially_copyable(Message) &&
-    converts_to_reply<typename final_result<Result>::type,
-                      typename expected_reply<Message>::type> &&
-    !converts_within<typename final_result<Result>::type, typename expected_reply<Message>::type>;
+    stands_for_reply<typename final_result<Result>::type, typename expected_reply<Message>::type>;
 
 // A `reply_to` with another name takes a structured binding. `meta::field_at` can bind more fields,
 // but its headers are too expensive for every actor.

@@ -74,4 +74,13 @@ class shared_function<Result(Arguments...)> {
   head* head_ = nullptr;
 };
 
+template <class Action>
+[[nodiscard]] shared_function<void()> as_action(Action action) {
+  struct call {
+    mutable Action function;
+    void operator()() const { (void)function(); }
+  };
+  return shared_function<void()>(call{std::move(action)});
+}
+
 }  // namespace casty::detail

@@ -145,7 +145,7 @@ class entity final : public entity_shell<Commands, Events, Parts, event_state> {
       ctx_.entity_ = this;
     }
     using form = typename command_plan::template form<Message>;
-    actor_context<Commands>& ctx = ctx_;
+    actor_context<Commands>& ctx = has_draft<Message> || !form::takes_context ? ctx_ : lasting();
     if constexpr (copies_entity_state<form, decltype(state_)>) {
       detail::warn<command_handler_copies_the_state<Message, decltype(state_)>>();
     }
@@ -199,8 +199,13 @@ class entity final : public entity_shell<Commands, Events, Parts, event_state> {
   }
   void recovered() override {
     if (parts_->after_recovery) {
-      parts_->after_recovery(ctx_, state_);
+      parts_->after_recovery(lasting(), state_);
     }
+  }
+
+  // A later behavior may keep this context, but `ctx_` ends with the entity.
+  [[nodiscard]] actor_context<Commands>& lasting() const {
+    return detail::context_in_extension<Commands>(ref_access::get(ctx_.self()).actor);
   }
 
   command_context<Commands> ctx_;

@@ -71,6 +71,7 @@ struct command_table {
 
 /// @throws  `casty::error` with bad_argument.
 [[noreturn]] void refuse_empty_batches(std::string_view entity);
+[[noreturn]] void throw_outside_of_handler();
 
 /// Converts between a state and its snapshots.
 struct state_codec {
@@ -129,6 +130,10 @@ class entity_base {
   [[nodiscard]] task<behavior_base> serve(end_of_batch message);
   [[nodiscard]] task<behavior_base> serve(const entity_call& message);
 
+  /// Call it when a command has been handled without a wait. True if the entity has taken the
+  /// envelope, because the functions of `after_commit` have yet to run, and may refer to it.
+  [[nodiscard]] bool keeps_command(envelope* command);
+
   [[nodiscard]] entity_core& core() const noexcept { return *core_; }
 
  protected:
@@ -142,6 +147,8 @@ class entity_base {
   /// It may return a task without a frame. That one has ended with `same`.
   [[nodiscard]] task<behavior_base> run(void* command, const command_handler& handler);
   [[nodiscard]] bool has_open_batch() const noexcept;
+  /// Space for an `entity_context`, which keeps its address when the entity moves.
+  [[nodiscard]] void* context_storage() const noexcept;
   /// Puts the current command back into the mailbox, behind the write of the open batch.
   void write_batch_before(envelope* command);
   /// Call it between a handler and its events. It throws if the command is refused.

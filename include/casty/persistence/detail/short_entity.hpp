@@ -39,6 +39,7 @@ class taken_reply {
   ~taken_reply() { *field_ = std::move(taken_); }
 
   void tell(Reply&& reply) const { taken_.tell(std::move(reply)); }
+  void fail(const error& failure) const { taken_.fail(failure); }
 
  private:
   reply_to<Reply>* field_;
@@ -95,12 +96,30 @@ class short_entity final
     return {handlers, detail::reminder_readers(listed)};
   }
 
+  // The context outlives the handler, because a function of `after_commit` may refer to it.
+  class open_context {
+   public:
+    open_context(short_entity& entity, std::vector<stored_value>& records) noexcept
+        : ctx_(::new(entity.context_storage()) context(entity, records)) {
+      static_assert(sizeof(context) == 2 * sizeof(void*));
+    }
+    open_context(const open_context&) = delete;
+    open_context& operator=(const open_context&) = delete;
+    ~open_context() { ctx_->records_ = nullptr; }
+
+    [[nodiscard]] context& get() const noexcept { return *ctx_; }
+
+   private:
+    context* ctx_;
+  };
+
   template <class Message>
   static behavior_base decide(entity_base& base, void* command,
                               std::vector<stored_value>& records) {
-    const auto& self = static_cast<const short_entity&>(base);
+    auto& self = static_cast<short_entity&>(base);
     Message& message = *static_cast<Message*>(command);
-    context ctx(base, records);  // NOLINT(misc-const-correctness): handlers change it
+    const open_context opened(self, records);
+    context& ctx = opened.get();
     if constexpr (is_watch<Message>) {
       detail::add_watcher(base, message.watcher);
     } else if constexpr (is_outcome<Message>) {
@@ -119,20 +138,34 @@ class short_entity final
       if constexpr (std::is_void_v<result_for<Message>>) {
         self.call(ctx, message);
         asker.tell(done{});
+      } else if constexpr (is_result_of<result_for<Message>, reply_type>) {
+        result<reply_type> made = self.call(ctx, message);
+        if (made) {
+          send_reply<reply_type>(asker, *std::move(made), base, records);
+        } else {
+          detail::reject_command(base, records);
+          asker.fail(made.exception());
+        }
       } else if constexpr (meta::contains<messages, watched<Message>>) {
         const auto read = [&]() -> reply_type { return self.call(ctx, message); };
         asker.tell(detail::read_once(base, meta::index_of<messages, Message>, message, read));
       } else {
-        reply_type reply = self.call(ctx, message);
-        if constexpr (is_verdict<reply_type>) {
-          if (reply.is_rejected()) {
-            detail::reject_command(base, records);
-          }
-        }
-        asker.tell(std::move(reply));
+        send_reply<reply_type>(asker, self.call(ctx, message), base, records);
       }
     }
     return behavior_base(outcome::same);
+  }
+
+  template <class Reply>
+  static void send_reply(const taken_reply<Reply>& asker, Reply reply,
+                         [[maybe_unused]] entity_base& base,
+                         [[maybe_unused]] std::vector<stored_value>& records) {
+    if constexpr (is_verdict<Reply>) {
+      if (reply.is_rejected()) {
+        detail::reject_command(base, records);
+      }
+    }
+    asker.tell(std::move(reply));
   }
 
   template <class Message>

@@ -189,7 +189,8 @@ auto watches_in(meta::type_list<Messages...>) -> decltype(detail::ignoring(
 template <class Returned, class Wanted>
 concept serves_as = std::is_same_v<Returned, Wanted> ||
                     (std::is_void_v<Returned> && std::is_same_v<Wanted, done>) ||
-                    converts_to_reply<Returned, Wanted>;
+                    converts_to_reply<Returned, Wanted> ||
+                    (!std::is_void_v<Wanted> && is_result_of<Returned, Wanted>);
 
 /// The handlers of a protocol, with casty's own one for its watches.
 template <class State, class Events, class Commands, class Handlers>

@@ -61,6 +61,8 @@ struct message_reader {
   void* (*read)(const stored_message& stored) = nullptr;
   void (*destroy)(void* message) = nullptr;
   message_maker make = nullptr;  // of the current version; only the readers of a shard have it
+  const wire::type_label* label = nullptr;
+  std::string_view type = {};  // in C++, for errors
 };
 /// In the order of the protocol.
 using message_readers = std::span<const message_reader>;
@@ -72,8 +74,13 @@ template <class Message>
 template <class Message>
 [[nodiscard]] constexpr message_reader reader_with(void* (*read)(const stored_message&),
                                                    message_maker make = nullptr) noexcept {
-  return {&wire::is_titled<Message>, &wire::detail::accept_title<Message>, read,
-          [](void* message) { delete static_cast<Message*>(message); }, make};
+  return {&wire::is_titled<Message>,
+          &wire::detail::accept_title<Message>,
+          read,
+          [](void* message) { delete static_cast<Message*>(message); },
+          make,
+          &wire::label_of<Message>,
+          meta::type_name<Message>};
 }
 
 template <class Message>

@@ -13,6 +13,7 @@
 #include "casty/actor.hpp"
 #include "casty/remote/detail/message_codec.hpp"
 #include "casty/remote/detail/ref_resolver.hpp"
+#include "casty/wire/detail/twins.hpp"
 
 namespace casty::wire::detail {
 
@@ -108,31 +109,35 @@ inline constexpr casty::detail::behavior_table<Count> proxy_table = [] {
     const protocol_descriptor& protocol, const casty::detail::behavior_operations& operations,
     ref_codec& refs, std::shared_ptr<remote_actor> receiver, std::string_view path);
 
+template <class Protocol, class Messages = messages_of<Protocol>>
+struct descriptors_of;
+
 template <class Protocol>
 [[nodiscard]] casty::detail::actor_handle spawn_proxy(ref_codec& refs,
                                                       std::shared_ptr<remote_actor> receiver,
                                                       std::string_view path) {
-  return detail::spawn_proxy_with(detail::descriptor_of<Protocol>(),
+  return detail::spawn_proxy_with(descriptors_of<Protocol>::descriptor,
                                   proxy_table<messages_of<Protocol>::size>.operations, refs,
                                   std::move(receiver), path);
 }
 
-template <class Protocol, class Messages>
-struct descriptors_of;
 template <class Protocol, class... Messages>
 struct descriptors_of<Protocol, meta::type_list<Messages...>> {
   static constexpr message_descriptor messages[] = {message_descriptor_of<Messages>...};
-  static constexpr protocol_descriptor descriptor{label_name_of<Protocol>,
-                                                  &casty::detail::type_key_of<Protocol>,
-                                                  messages,
-                                                  sizeof...(Messages),
-                                                  &spawn_proxy<Protocol>,
-                                                  spelling_of<Protocol>};
+  static constexpr protocol_descriptor descriptor{
+      label_name_of<Protocol>,
+      &casty::detail::type_key_of<Protocol>,
+      messages,
+      sizeof...(Messages),
+      &spawn_proxy<Protocol>,
+      spelling_of<Protocol>,
+      twins_in<meta::type_list<Messages...>>.second != 0};
 };
 
 template <class Protocol>
 const protocol_descriptor& descriptor_of() noexcept {
-  return descriptors_of<Protocol, messages_of<Protocol>>::descriptor;
+  detail::warn_of_twins<messages_of<Protocol>>();
+  return descriptors_of<Protocol>::descriptor;
 }
 
 template <class Reply>

@@ -46,7 +46,8 @@ template <class Protocol>
 struct described_protocol {
   described_protocol() {
     if constexpr (can_be_found<Protocol>) {
-      detail::describe_protocol(wire::detail::descriptor_of<Protocol>());
+      // Without the warning about twins, because no other node may ever look the actor up.
+      detail::describe_protocol(wire::detail::descriptors_of<Protocol>::descriptor);
     }
   }
   static const described_protocol at_start;

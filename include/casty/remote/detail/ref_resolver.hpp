@@ -189,6 +189,7 @@ struct protocol_descriptor {
                                              std::shared_ptr<remote_actor> receiver,
                                              std::string_view path);
   detail::spelling spelled = {};
+  bool has_twins = false;  ///< see casty/wire/detail/twins.hpp
 };
 
 }  // namespace casty::wire

@@ -33,8 +33,8 @@ void unstash_all(cell* actor) noexcept;
 [[nodiscard]] std::size_t stash_size(const cell* actor) noexcept;
 /// Puts all stashed and unstashed messages back into the mailbox, for the next incarnation.
 void unstash_for_restart(cell* actor) noexcept;
-// If the failed message was released by `unstash`, releases the next one in its place: the handler
-// has not come to the step that would have done so.
+// If the failed or dropped message was released by `unstash`, releases the next one in its place:
+// the handler has not come to the step that would have done so.
 void unstash_for_resume(cell* actor) noexcept;
 
 }  // namespace detail
