@@ -5,6 +5,7 @@ public_headers = [
   'casty/config/agreed_log_settings.hpp',
   'casty/config/cluster_profile.hpp',
   'casty/config/load.hpp',
+  'casty/config/safe_defaults.hpp',
   'casty/config/settings.hpp',
   'casty/config/shared_configuration.hpp',
   'casty/core/address.hpp',

@@ -20,6 +20,7 @@ class merged_wakes {
   /// @throws  `casty::error` with corrupt or schema_mismatch.
   void replay(const stored_value& event);
   void merge(const merged_wakes& list);
+  [[nodiscard]] std::size_t size() const noexcept { return entries_.size(); }
 
   /// The new lists. Outside of streams, each part also gets `wake_layout_entity`.
   [[nodiscard]] std::vector<cluster::converted_data::entity> split(

@@ -70,6 +70,7 @@ task<behavior<run_transfer>> run(actor_context<run_transfer> ctx, run_transfer r
   transfer_order& order = request.order;
   part_client client(detail::ref_access::get(ctx.self()).actor);
   const bool is_final = order.exporting.is_final;
+  const bool allows_omissions = order.exporting.allows_omissions;
   cluster::node_transfers& transfers = client.services().transfers;
   order.exporting.on_progress = [&,
                                  hook = order.exporting.on_progress](const archive_progress& at) {
@@ -110,6 +111,10 @@ task<behavior<run_transfer>> run(actor_context<run_transfer> ctx, run_transfer r
   } else {
     ctx.log().info("a command has finished", {{"command", command}, {"events", summary.events}});
   }
+  for (std::uint32_t at = 0; at < summary.omissions; ++at) {
+    ctx.log().write(allows_omissions ? log_level::info : log_level::error,
+                    "an archive may lack data", {{"reason", summary.notes[at]}});
+  }
   client.set_timeout(duration::seconds(5));
   auto cleaning = try_to_clean_up(&exporting, ctx.log());
   bool is_clean = co_await cleaning;
@@ -128,16 +133,28 @@ task<behavior<run_transfer>> run(actor_context<run_transfer> ctx, run_transfer r
   co_return behaviors::stopped;
 }
 
+journal_status failure_of_omissions(const archive_summary& summary, bool refuses_all) {
+  if (!refuses_all || summary.omissions == 0) {
+    return failure_of_dormant_types(summary);
+  }
+  return {errc::unavailable,
+          "the archive is written, but incomplete; to accept that, set allows_omissions. " +
+              summary.notes.front()};
+}
+
 template <class Reply>
 future<Reply> start_for_future(clustered_actor_system& node, std::string_view subject,
                                transfer_order order) {
   const explained_reply<Reply> reply(detail::services_of(node), subject);
   future<Reply> ended = reply.take_future();
+  const bool refuses_omissions = !order.exporting.allows_omissions &&
+                                 detail::services_of(node)->safe.refuses_incomplete_export.is_on();
   cluster::start_transfer(
       node, std::move(order),
-      [reply](const journal_status& status, [[maybe_unused]] const archive_summary& summary) {
+      [=](const journal_status& status, [[maybe_unused]] const archive_summary& summary) {
         if constexpr (std::is_same_v<Reply, archive_summary>) {
-          reply.complete(status.failed() ? status : failure_of_dormant_types(summary), summary);
+          reply.complete(
+              status.failed() ? status : failure_of_omissions(summary, refuses_omissions), summary);
         } else {
           reply.complete(status, {});
         }

@@ -203,7 +203,7 @@ class reader {
                            in_quotes(key) + place() +
                                " seems to contain a variable, but casty does not replace variables "
                                "and uses the text as it is; write the value, or set it in the code",
-                           true});
+                           true, key.ends_with("secret") || key == "password"});
     }
   }
   // The error for a string that should be "host:port".
@@ -388,7 +388,8 @@ std::shared_ptr<const void> read_name(const toml::key& key, std::vector<problem>
     try {
       std::shared_ptr<const void> pattern = make_pattern(name);
       if (!meant.empty()) {
-        problems.push_back({position, in_quotes(name) + " is a regular expression" + remedy, true});
+        problems.push_back(
+            {position, in_quotes(name) + " is a regular expression" + remedy, true, true});
       }
       return pattern;
     } catch (const std::regex_error&) {
@@ -511,6 +512,11 @@ configuration parse_config(std::string_view text, std::string_view file) {
     detail::read_actors(*actors, made, problems);
   }
   top.refuse_unknown();
+  for (const problem& each : problems) {
+    if (each.is_likely_mistake) {
+      made.likely_mistakes.push_back(detail::line_of(each, file));
+    }
+  }
   made.warnings = detail::warnings_or_throw(std::move(problems), file);
   detail::note_places(whole, file, made);
   detail::join_names(made);

@@ -9,12 +9,12 @@
 
 namespace casty::detail {
 
+std::string line_of(const problem& found, std::string_view file) {
+  return config_error(file, found.position.line, found.position.column, found.text).what();
+}
+
 std::vector<std::string> warnings_or_throw(std::vector<problem> problems, std::string_view file) {
   constexpr std::size_t reported_problems_max = 50;
-  const auto line_of = [file](const problem& each) {
-    return std::string(
-        config_error(file, each.position.line, each.position.column, each.text).what());
-  };
   // With clang, `stable_sort` of libstdc++ 12 gives a deprecation warning.
   std::multimap<toml::source_position, problem> in_order;
   for (problem& each : problems) {
@@ -24,14 +24,14 @@ std::vector<std::string> warnings_or_throw(std::vector<problem> problems, std::s
   std::vector<std::string> warnings;
   std::vector<problem> mistakes;
   for (auto& [position, each] : in_order) {
-    each.is_warning ? warnings.push_back(line_of(each)) : mistakes.push_back(std::move(each));
+    each.is_warning ? warnings.push_back(line_of(each, file)) : mistakes.push_back(std::move(each));
   }
   if (mistakes.empty()) {
     return warnings;
   }
   std::string text = mistakes.front().text;
   for (std::size_t at = 1; at < std::min(mistakes.size(), reported_problems_max); ++at) {
-    text += '\n' + line_of(mistakes[at]);
+    text += '\n' + line_of(mistakes[at], file);
   }
   if (mistakes.size() > reported_problems_max) {
     text += "\nand " + std::to_string(mistakes.size() - reported_problems_max) + " more";

@@ -8,10 +8,12 @@
 #include <array>
 #include <concepts>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <type_traits>
 
 #include "casty/config/settings.hpp"
+#include "config/edition.hpp"
 
 namespace casty::detail {
 
@@ -65,11 +67,31 @@ struct words<dispatcher> {
 template <class Settings, class Type>
 concept maybe_const = std::same_as<std::remove_const_t<Settings>, Type>;
 
+void visit_keys(auto& v, maybe_const<safe_defaults> auto& settings) {
+  for (const edition_row& row : edition_rows) {
+    auto& flag = settings.*row.flag;
+    std::optional<bool> value = flag.is_on();
+    if (!flag.is_set()) {
+      value.reset();
+    }
+    v.value(row.key, value, limits{});
+    if constexpr (!std::is_const_v<std::remove_reference_t<decltype(flag)>>) {
+      if (value == true) {
+        flag = true;
+      } else if (value == false) {
+        flag = false;
+      }
+    }
+  }
+}
+
 void visit_keys(auto& v, maybe_const<system_settings> auto& settings) {
   v.value("name", settings.name, limits{});
   v.value("workers", settings.workers, limits{0, 1024});
   v.value("shutdown_deadline_seconds", settings.shutdown_deadline_seconds, span);
   v.value("drain_timeout_seconds", settings.drain_timeout_seconds, span);
+  v.value("edition", settings.edition, limits{first_edition, last_edition});
+  v.section("safe_defaults", settings.safe_defaults);
 }
 
 void visit_keys(auto& v, maybe_const<log_settings> auto& settings) {

@@ -50,6 +50,47 @@ void start_client(actor_system& system, const ddata::client_settings& settings) 
   ddata::spawn_surveyor(system, settings);
 }
 
+// Whether this node has kept a copy of the object in its storage. Then it need not ask its cluster.
+bool has_stored_copy(const journal& storage, const std::string& name) {
+  streams::stream_source* const file = journal_access::streams_of(storage);
+  const streams::journal_contents contents =
+      file == nullptr ? streams::journal_contents() : file->contents();
+  const auto* const own = contents.find(name);
+  return own != nullptr && (own->has_entities || own->has_peers);
+}
+
+// The journal of an object whose options name none. The edition never hides data: an object that
+// the cluster keeps in memory stays there.
+std::optional<journal> default_journal(clustered_actor_system& node,
+                                       const cluster::node_services& services,
+                                       const std::string& name) {
+  const cluster::node_hosting& hosting = services.hosting;
+  if (hosting.storage.empty() || hosting.storage == "memory") {
+    return std::nullopt;
+  }
+  if (!detail::services_of(node)->safe.stores_distributed_data.is_on()) {
+    node.log().warning(
+        "this distributed data is only in memory, although the node has a storage, so a restart of "
+        "all nodes loses it; set the edition, or pass node.storage(); to choose memory, pass "
+        "in_memory_journal() and the name",
+        {{"name", name}});
+    return std::nullopt;
+  }
+  journal storage = node.storage();
+  if (has_stored_copy(storage, name)) {
+    return storage;
+  }
+  hosting.await_cluster();
+  if (!services.shards.is_in_memory(name).value_or(false)) {
+    return storage;
+  }
+  node.log().warning(
+      "this distributed data stays in memory, where the cluster has it from before the edition; to "
+      "move it, copy it to the object of distributed(node.storage()), and use only that one",
+      {{"name", name}});
+  return std::nullopt;
+}
+
 std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
                                                 const cluster::node_services& services,
                                                 const std::string& name,
@@ -176,8 +217,13 @@ distributed_data clustered_actor_system::distributed(const distributed_options& 
                                                  : "data";
   const cluster::node_services& services = detail::cluster_services_of(*this);
   services.require_member("distributed() with options");
+  // The choice may wait, so it must not keep others from opening their objects.
+  distributed_options settled = options;
+  if (!options.journal && services.data.find(name) == nullptr) {
+    settled.journal = default_journal(*this, services, name);
+  }
   auto port = std::static_pointer_cast<ddata::client_port>(services.data.find_or_open(
-      name, [&] { return open_object(*this, services, name, options); }));
+      name, [&] { return open_object(*this, services, name, settled); }));
   check_same(port->settings(), options);
   return distributed_data(std::move(port));
 }

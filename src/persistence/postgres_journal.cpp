@@ -5,6 +5,7 @@
 
 #include "persistence/claim_lister.hpp"
 #include "persistence/grouped_journal.hpp"
+#include "persistence/postgres/connection.hpp"
 #include "persistence/postgres/libpq.hpp"
 #include "persistence/postgres/open_journal.hpp"
 #include "persistence/postgres/store.hpp"
@@ -42,6 +43,20 @@ journal postgres_journal(const std::string& conninfo, const postgres_options& gi
 journal postgres::open_storage(const std::string& conninfo) {
   const postgres_options options;
   return journal(std::make_shared<server_journal>(options.group_max, conninfo, options, true));
+}
+
+// Any role sees the processes in these two views. A backup and a logical subscriber are no standby.
+bool postgres::has_only_asynchronous_standbys(const std::string& conninfo) try {
+  connection server(conninfo, duration::seconds(2));
+  return server
+      .ask(
+          "SELECT (current_setting('synchronous_standby_names') = '' OR "
+          "current_setting('synchronous_commit') IN ('off', 'local')) AND EXISTS (SELECT FROM "
+          "pg_stat_replication WHERE application_name <> 'pg_basebackup' AND pid NOT IN (SELECT "
+          "active_pid FROM pg_replication_slots WHERE slot_type = 'logical' AND active))")
+      .truth(0, 0);
+} catch (const error&) {
+  return false;
 }
 
 void postgres::require_libpq() { (void)libpq(); }

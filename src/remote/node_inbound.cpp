@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <exception>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -383,6 +384,11 @@ void node::on_lookup(const net::node_identity& from, wire::byte_reader& reader) 
       watch(found->actor);
     }
     bytes.append_varint(number);
+    for (const wire::message_descriptor& each : std::span(descriptor.messages, descriptor.count)) {
+      if (std::ranges::find(fingerprints, each.fingerprint) == fingerprints.end()) {
+        append_own_schema(bytes, each);
+      }
+    }
   } else {
     begin_reply(opcode::unresolved);
     bytes.append_number(static_cast<std::uint8_t>(errc::schema_mismatch));
@@ -396,6 +402,7 @@ void node::on_resolved(const net::node_identity& from, wire::byte_reader& reader
   }
   const std::uint64_t asker = reader.read_varint();
   const std::uint64_t number = reader.read_varint();
+  read_own_schemas(from.address, reader);
   if (const auto pending = take_pending(pending_lookups_, asker, from.address)) {
     pending->requester->resolved(resolve_ref({from.address, from.incarnation, number},
                                              *pending->descriptor, pending->path, nullptr));

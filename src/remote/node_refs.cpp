@@ -44,6 +44,7 @@ class node::remote_actor_link final : public wire::remote_actor {
       if (!queue_->announce_schema(descriptor, number_)) {
         return false;
       }
+      lossy_plan_ = queue_->lossy_plan_for(descriptor);
       announced_ = descriptor.fingerprint;
       epoch_ = epoch;
     }
@@ -67,6 +68,7 @@ class node::remote_actor_link final : public wire::remote_actor {
     return is_sent;
   }
   void when_writable(reply_to<bool> waiter) override { queue_->when_writable(std::move(waiter)); }
+  const wire::field_plan* lossy_plan() const noexcept override { return lossy_plan_.get(); }
 
  private:
   node& node_;
@@ -77,6 +79,7 @@ class node::remote_actor_link final : public wire::remote_actor {
   // The schema that was announced last, because most proxies send one type.
   std::uint64_t announced_ = 0;
   std::uint64_t epoch_ = UINT64_MAX;
+  std::shared_ptr<const wire::field_plan> lossy_plan_;
 };
 
 class node::remote_reply_route final : public wire::reply_route {

@@ -128,10 +128,35 @@ bool node::deliver_with_plan(const detail::actor_handle& to, std::uint64_t finge
                        {{"type", ours.name},
                         {"address", sender.identity.address},
                         {"field", found->plan->unknown_field()}});
+    // A ref that has come in a message needs no lookup. No lookup has the number 0.
+    wire::byte_buffer notice;
+    write_opcode(notice, opcode::resolved);
+    notice.append_number(sender.identity.incarnation);
+    notice.append_varint(0);
+    notice.append_varint(0);
+    append_own_schema(notice, ours);
+    put(sender.identity.address, notice);
   }
   inbound_.set_plan(&found->plan);
   ours.deliver(to, found->position, bytes, inbound_, found->plan.get());
   return true;
+}
+
+// Nodes of release 0.6 ignore these bytes at the end of `opcode::resolved`.
+void node::append_own_schema(wire::byte_buffer& to, const wire::message_descriptor& own) {
+  constexpr std::size_t message_bytes_max = 256U << 10U;
+  if (own.description.size() <= schema_text_bytes_max && to.size() < message_bytes_max) {
+    write_text(to, own.name);
+    write_text(to, own.description);
+  }
+}
+
+void node::read_own_schemas(const std::string& address, wire::byte_reader& reader) {
+  while (reader.left() != 0) {
+    const std::string name = read_text(reader).substr(0, schema_name_bytes_max);
+    const std::string description = read_text(reader).substr(0, schema_text_bytes_max);
+    channel_to(address)->note_own_schema(name, description);
+  }
 }
 
 // Most lookups find a message with the same schema, so only a refused one sends the schemas.

@@ -28,7 +28,7 @@ enum class opcode : std::uint8_t {
   down = 5,             ///< run, run of the sender, actor of the sender: it has stopped.
                         ///< If it has failed, errc and a text follow, which older nodes ignore.
   lookup = 6,           ///< ask of the sender, path, protocol, fingerprints of its messages
-  resolved = 7,         ///< run, ask, actor of the sender
+  resolved = 7,         ///< run, ask, actor of the sender; name and text of differing schemas
   unresolved = 8,       ///< run, ask, errc
   schema = 9,           ///< fingerprint, name, description: before the first message of the type
   schema_refused = 10,  ///< run, fingerprint, name, both descriptions, optionally an actor

@@ -8,6 +8,7 @@
 #include "casty/core/error.hpp"
 #include "remote/opcodes.hpp"
 #include "runtime/state/trace_context.hpp"
+#include "wire/field_plan.hpp"
 
 namespace casty::remote {
 
@@ -180,6 +181,35 @@ bool outbound_queue::refuse_schema(std::uint64_t fingerprint, std::uint64_t acto
   }
   epoch_.fetch_add(1, std::memory_order_release);
   return known->second.size() == 1;
+}
+
+void outbound_queue::note_own_schema(const std::string& name, const std::string& description) {
+  constexpr std::size_t schemas_max = 256;  // of at most 17 KiB each
+  const std::lock_guard lock(mutex_);
+  if (own_schemas_.size() < schemas_max && own_schemas_.emplace(name, description).second) {
+    has_own_schemas_ = true;
+    lossy_plans_.clear();
+    epoch_.fetch_add(1, std::memory_order_release);
+  }
+}
+
+std::shared_ptr<const wire::field_plan> outbound_queue::lossy_plan_for(
+    const wire::message_descriptor& descriptor) {
+  if (!has_own_schemas_) [[likely]] {
+    return nullptr;
+  }
+  const std::lock_guard lock(mutex_);
+  const auto [known, is_first] = lossy_plans_.try_emplace(descriptor.fingerprint);
+  for (const auto& [name, description] : own_schemas_) {
+    if (is_first && name == descriptor.name) {
+      auto plan = std::make_shared<const wire::field_plan>(descriptor.description, description,
+                                                           wire::detail::origin::peer);
+      if (plan->fits() && !plan->missing_field().empty()) {
+        known->second = std::move(plan);
+      }
+    }
+  }
+  return known->second;
 }
 
 void outbound_queue::check_size(byte_view message) const {
@@ -364,6 +394,9 @@ outbound_queue::losses outbound_queue::forget(const net::lost_messages& unacknow
     ++losses_;
     incarnation_ = incarnation;
     refusing_actors_.clear();
+    own_schemas_.clear();
+    has_own_schemas_ = false;
+    lossy_plans_.clear();
     has_overflowed_ = false;
     moved_bytes_ = 0;
     count_shared(0);

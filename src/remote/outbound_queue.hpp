@@ -12,6 +12,7 @@
 #include <mutex>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "casty/core/reply_to.hpp"
@@ -84,6 +85,11 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   /// An actor of the node refuses messages with this schema. Others may accept them: a third node
   /// can send a ref with a wrong type. Returns true for the first refusal of an announced schema.
   [[nodiscard]] bool refuse_schema(std::uint64_t fingerprint, std::uint64_t actor);
+  /// The node has reported its own schema of a message: see dropped_fields.hpp.
+  void note_own_schema(const std::string& name, const std::string& description);
+  /// Null unless the node has reported a schema that lacks fields of this type.
+  [[nodiscard]] std::shared_ptr<const wire::field_plan> lossy_plan_for(
+      const wire::message_descriptor& descriptor);
   /// See `set_version`; 0: unknown.
   [[nodiscard]] std::uint16_t version();
 
@@ -152,6 +158,9 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   std::uint64_t incarnation_ = 0;  // the incarnation after the last loss
   waiter_lists waiters_;
   std::map<std::uint64_t, std::set<std::uint64_t>> refusing_actors_;  // of each announced schema
+  std::set<std::pair<std::string, std::string>> own_schemas_;  // of the node: name and description
+  std::atomic<bool> has_own_schemas_ = false;
+  std::map<std::uint64_t, std::shared_ptr<const wire::field_plan>> lossy_plans_;  // by fingerprint
   std::atomic<std::uint64_t> epoch_{0};
   bool is_scheduled_ = false;
   std::size_t waiting_max_;

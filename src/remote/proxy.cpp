@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "casty/remote/detail/protocol_descriptor.hpp"
+#include "remote/dropped_fields.hpp"
 #include "remote/twins.hpp"
 
 namespace casty::wire::detail {
@@ -84,6 +85,13 @@ step send(cell* self, const proxy_state& proxy, envelope* message) {
   const byte_view bytes = writer.bytes().view();
   if (!is_known || (proxy.protocol->has_twins &&
                     remote::refuses_twin(*proxy.refs->system(), *proxy.protocol, message->tag))) {
+    proxy.refs->drop_message(bytes, errc::schema_mismatch);
+    return step::unhandled;
+  }
+  if (const field_plan* const plan = proxy.receiver->lossy_plan();
+      plan != nullptr && remote::refuses_dropped_field(*proxy.refs->system(), descriptor,
+                                                       casty::detail::payload_address(message),
+                                                       *plan, writer.node())) [[unlikely]] {
     proxy.refs->drop_message(bytes, errc::schema_mismatch);
     return step::unhandled;
   }

@@ -1,16 +1,52 @@
 #include "casty/sharding/hosting.hpp"
 
+#include <memory>
 #include <utility>
 
 #include "cluster/services/node_services.hpp"
 #include "persistence/entities/entity_kinds.hpp"
+#include "persistence/entities/stored_names.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/system/own_actors.hpp"
 #include "sharding/entity_places.hpp"
+#include "sharding/storage/blocking_calls.hpp"
+#include "sharding/storage/rename_guard.hpp"
 #include "sharding/type_settings.hpp"
 #include "sharding/wake/task_parcel.hpp"
 
 namespace casty::detail {
+
+namespace {
+
+struct names_request {
+  casty::reply_to<journal_status> reply_to;
+};
+
+task<behavior<names_request>> check_names_once(cell* self, std::shared_ptr<const entity_kind> kind,
+                                               names_request request) {
+  auto checking = kind->names->check_in_journal(self, kind.get(), kind->journal);
+  journal_status status = co_await checking;
+  request.reply_to.tell(std::move(status));
+  co_return behaviors::stopped;
+}
+
+// If a shared journal cannot be checked now, the first entities do that before they recover.
+void check_stored_names(system_services& system, const std::shared_ptr<const entity_kind>& kind) {
+  kind->names->check_in_file(*kind);
+  if (!kind->names->is_checked() && sharding::may_block_start(system)) {
+    const auto check = [kind](actor_context<names_request>& ctx, names_request request) {
+      return check_names_once(ref_access::get(ctx.self()).actor, kind, std::move(request));
+    };
+    const auto checker = ref_access::make<names_request>(
+        spawn_own(&system, behaviors::receive<names_request>(check)));
+    (void)sharding::blocking_call<journal_status>(system, [&](reply_to<journal_status> done) {
+      checker.tell(names_request{std::move(done)});
+    });
+  }
+  kind->names->require_same_names();
+}
+
+}  // namespace
 
 shard_actors host_entities(clustered_actor_system& node, std::string_view name,
                            const shard_protocol& protocol,
@@ -25,9 +61,14 @@ shard_actors host_entities(clustered_actor_system& node, std::string_view name,
   // NOLINTBEGIN(bugprone-unchecked-optional-access): `resolve` sets both
   const auto kind = std::make_shared<entity_kind>(
       make_kind({code, *chosen.journal, type, *chosen.name_prefix, options.snapshots,
-                 options.commands_per_write, versions}));
+                 options.commands_per_write, versions, std::string(node.name())}));
   // NOLINTEND(bugprone-unchecked-optional-access)
   kind->lacks_replay_version = kind->cache && !chosen.replay_version;
+  check_stored_names(*services_of(node), kind);
+  if (services_of(node)->safe.refuses_empty_start.is_on() && !options.starts_empty &&
+      !services.transfers.awaits_import) {
+    sharding::guard_against_renaming(node, type, kind->journal);
+  }
   const auto send = [&directory = services.shards, type](const std::string& id,
                                                          open_task&& outcome) {
     if (const actor_handle shard = sharding::find_shard_actor(directory, type, id);
@@ -50,7 +91,9 @@ shard_actors host_entities(clustered_actor_system& node, std::string_view name,
     }
     throw;
   }
-  services.hosting.names.change([&](auto& types) { types[type] = {code, &code->names}; });
+  const std::shared_ptr<const observe::known_names> names(code, &code->names);
+  services.hosting.names.change([&](auto& types) { types[type] = names; });
+  services.shards.publish_names(type, names);
   enlist(services_of(node)->measures.hosted_types, kind->meter);
   if (services.hosting.await_type) {
     services.hosting.await_type(type);

@@ -204,7 +204,9 @@ type_settings resolve(clustered_actor_system& node, std::string_view type,
   common.role = code.role;
   common.passivate_after = code.passivate_after;
   common.mailbox = code.mailbox;
-  common.journal = code.journal ? *code.journal : node.storage();
+  common.journal = code.journal ? *code.journal
+                                : detail::cluster_services_of(node).hosting.opened_storage(
+                                      node.log(), code.starts_empty);
   common.replication = code.replication;
   common.name_prefix = code.name_prefix.value_or(config.type + '/');
   common.starts_empty = code.starts_empty;

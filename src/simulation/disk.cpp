@@ -1,6 +1,9 @@
 #include "simulation/disk.hpp"
 
 #include <algorithm>
+#include <iterator>
+#include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -39,6 +42,29 @@ class disk_journal final : public event_journal, public streams::stream_source {
   [[nodiscard]] std::shared_ptr<streams::stream_store> open(std::string_view type,
                                                             std::uint32_t num_shards) override {
     return open_streams(handle_, type, num_shards);
+  }
+  [[nodiscard]] std::optional<stored_value> note(const std::string& name) override {
+    const auto& notes = handle_.file->notes;
+    return notes.contains(name) ? std::optional(notes.at(name)) : std::nullopt;
+  }
+  void save_note(const std::string& name, const stored_value& content) override {
+    ask(true, reply_to<journal_status>(ignored),
+        [file = handle_.file, name, content](const auto& /*reply*/) {
+          file->notes.insert_or_assign(name, content);
+        });
+  }
+  [[nodiscard]] std::optional<std::vector<stored_type>> labels_since(
+      const std::string& /*note*/) override {
+    if (contents().has_plain_events) {
+      return std::nullopt;
+    }
+    std::vector<stored_type> labels;
+    for (const auto& [type, store] : handle_.file->stores) {
+      for (const auto& [shard, copy] : store.copies()) {
+        std::ranges::copy(copy.types(), std::back_inserter(labels));
+      }
+    }
+    return labels;
   }
 
   void persist(std::string_view entity, std::uint64_t previous, std::vector<stored_value> events,

@@ -23,6 +23,7 @@ class disk_log final : public consensus::log_volume {
 
   [[nodiscard]] std::unique_ptr<consensus::raft_storage> open(
       std::function<void()> after_write) override;
+  [[nodiscard]] disk& device() const noexcept { return disk_; }
 
  private:
   class storage;

@@ -37,12 +37,6 @@ void visit_named(const detail::locked_type& type, const named_form_visitor& visi
   }
 }
 
-std::string place_in(const form& type, std::size_t at) {
-  return type.kind == form_kind::enumeration ? "value " + std::to_string(at)
-         : type.kind == form_kind::variant   ? "alternative " + std::to_string(at + 1)
-                                             : "field " + std::to_string(at + 1);
-}
-
 judgement judge_words(const form& type, const std::vector<std::string>& words,
                       std::string_view line) {
   const std::vector<std::string> locked = words_in_lock_line(line);
@@ -58,9 +52,7 @@ judgement judge_words(const form& type, const std::vector<std::string>& words,
     const auto new_place =
         static_cast<std::size_t>(std::ranges::find(words, old_name) - words.begin());
     if (new_name != old_name && old_name != "-" && new_place != words.size()) {
-      return {compatibility::broken,
-              ("'" + old_name + "' is " + place_in(type, new_place)).append(owner) + " here, and " +
-                  place_in(type, at) + " there"};
+      return {compatibility::broken, text_of_move(type, old_name, new_place, at)};
     }
     if (new_name == "-" && old_name != "-" && type.kind == form_kind::enumeration) {
       return {compatibility::broken, ("'" + old_name + "', " + place_in(type, at)).append(owner) +
@@ -84,6 +76,18 @@ std::string names_key(const type_label& type) {
 }
 
 }  // namespace
+
+std::string place_in(const form& type, std::size_t at) {
+  return type.kind == form_kind::enumeration ? "value " + std::to_string(at)
+         : type.kind == form_kind::variant   ? "alternative " + std::to_string(at + 1)
+                                             : "field " + std::to_string(at + 1);
+}
+
+std::string text_of_move(const form& type, const std::string& word, std::size_t own_place,
+                         std::size_t other_place) {
+  return ("'" + word + "' is " + place_in(type, own_place) + " of ").append(type.label) +
+         " here, and " + place_in(type, other_place) + " there";
+}
 
 // Alternatives without a name of their own cannot change places without a change of the schema.
 std::vector<std::string> locked_words_of(const form& type) {

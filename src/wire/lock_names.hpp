@@ -21,6 +21,12 @@ namespace casty::wire {
 [[nodiscard]] std::vector<std::string> locked_words_of(const form& type);
 [[nodiscard]] std::vector<std::string> words_in_lock_line(std::string_view line);
 
+/// "field 2", "alternative 2" or "value 1".
+[[nodiscard]] std::string place_in(const form& type, std::size_t at);
+/// "'paid' is value 2 of Status here, and value 1 there".
+[[nodiscard]] std::string text_of_move(const form& type, const std::string& word,
+                                       std::size_t own_place, std::size_t other_place);
+
 struct judgement {
   /// Of equal verdicts, the first one stays.
   void keep_worse(const judgement& other) {

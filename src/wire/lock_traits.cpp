@@ -18,21 +18,6 @@ bool is_recursion_at(const form& type, std::size_t position) {
   return type.node->parts[position]->kind == schema_kind::recursion;
 }
 
-// Empty if the schema describes the type completely.
-std::string trait_of(const form& type) {
-  const schema_node& node = *type.node;
-  if (node.kind == schema_kind::set || node.kind == schema_kind::map) {
-    return type.has_unique_keys ? "unique" : "multi";
-  }
-  if (type.functions != nullptr) {
-    return std::string(functions_trait).append(type.functions->result);
-  }
-  if (node.kind == schema_kind::fixed && type.names != nullptr && !type.names->spellings.empty()) {
-    return "number";
-  }
-  return node.kind == schema_kind::structure && node.parts.empty() ? "empty" : "";
-}
-
 void add_trait_lines(std::set<std::string>& lines, const form& type, const std::string& key) {
   if (const std::string trait = trait_of(type); !trait.empty()) {
     lines.insert(key + ' ' + trait + '\n');
@@ -71,20 +56,6 @@ bool has_unskippable_enum(const form& type) {
     is_found = !is_recursion_at(type, at) && has_unskippable_enum(*type.parts[at]);
   }
   return is_found;
-}
-
-judgement judge_other_trait(const form& type, std::string_view locked) {
-  if (locked == "multi") {
-    return {compatibility::broken, "keys are unique here, but can repeat there"};
-  }
-  if (locked == "unique") {
-    return {compatibility::no_rollback, "keys can repeat here, but are unique there"};
-  }
-  const char* const change = locked == "number"          ? " has gained"
-                             : type.functions == nullptr ? " has lost its"
-                                                         : " has other";
-  return {compatibility::broken,
-          "the enum " + std::string(type.label) + change + " functions for cereal"};
 }
 
 // Walks a type of the program and its locked schema side by side.
@@ -182,6 +153,34 @@ class trait_comparison {
 };
 
 }  // namespace
+
+std::string trait_of(const form& type) {
+  const schema_node& node = *type.node;
+  if (node.kind == schema_kind::set || node.kind == schema_kind::map) {
+    return type.has_unique_keys ? "unique" : "multi";
+  }
+  if (type.functions != nullptr) {
+    return std::string(functions_trait).append(type.functions->result);
+  }
+  if (node.kind == schema_kind::fixed && type.names != nullptr && !type.names->spellings.empty()) {
+    return "number";
+  }
+  return node.kind == schema_kind::structure && node.parts.empty() ? "empty" : "";
+}
+
+judgement judge_other_trait(const form& type, std::string_view locked) {
+  if (locked == "multi") {
+    return {compatibility::broken, "keys are unique here, but can repeat there"};
+  }
+  if (locked == "unique") {
+    return {compatibility::no_rollback, "keys can repeat here, but are unique there"};
+  }
+  const char* const change = locked == "number"          ? " has gained"
+                             : type.functions == nullptr ? " has lost its"
+                                                         : " has other";
+  return {compatibility::broken,
+          "the enum " + std::string(type.label) + change + " functions for cereal"};
+}
 
 std::set<std::string> trait_lines_of(const detail::locked_type& type) {
   std::set<std::string> lines;

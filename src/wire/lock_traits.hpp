@@ -12,11 +12,17 @@
 
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "wire/lock_file.hpp"
 #include "wire/lock_names.hpp"
 
 namespace casty::wire {
+
+/// Empty if the schema describes the type completely.
+[[nodiscard]] std::string trait_of(const form& type);
+/// For a type whose trait differs from the locked one.
+[[nodiscard]] judgement judge_other_trait(const form& type, std::string_view locked);
 
 /// The paths are those of `name_lines_of`.
 [[nodiscard]] std::set<std::string> trait_lines_of(const detail::locked_type& type);

@@ -200,6 +200,22 @@ TEST_CASE("archive/exporter: the summary counts the notes about data that the ar
   });
 }
 
+TEST_CASE("archive/exporter: with the edition, an omission fails the export unless it is allowed") {
+  const auto add_actor = [](casty::simulation::node& node, const casty::journal& journal) {
+    node.system().spawn(account("local1", journal)).tell(Book{1, casty::ignored});
+  };
+  const casty::safe_defaults refusing{.refuses_incomplete_export = true};
+  with_bank({.add_actors = add_actor, .safe_defaults = refusing}, [](const bank& source) {
+    const support::folder files;
+
+    CHECK(has(failure_of(source.node().export_archive(files.file("a"))), "events of local actors"));
+
+    CHECK(std::filesystem::exists(files.file("a")));
+    auto allowed = source.node().export_archive(files.file("b"), {.allows_omissions = true});
+    CHECK(std::move(allowed).get().omissions == 1);
+  });
+}
+
 TEST_CASE("archive/exporter: deletions wait for the end of the export, or of its node") {
   for (const bool is_killed : {false, true}) {
     with_bank({}, [&](const bank& source) {

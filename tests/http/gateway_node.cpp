@@ -2,7 +2,7 @@
 //
 // usage: gateway_node CONFIG [client] [text] [books] [defaults] [token=FILE] [host=HOST]
 //                     [connections=N] [allow=HOST] [structured] [boards] [shelves] [steps=FIFO]
-//                     [started]
+//                     [started] [prices]
 #include "casty/http/gateway.hpp"
 
 #include <algorithm>
@@ -164,6 +164,17 @@ void expose_shelves(casty::http_gateway& api) {
   api.expose<Echo>(shelves, constant);
 }
 
+// Only the second request has a default that its author has chosen.
+struct SetPrice {
+  casty::reply_to<casty::done> reply_to;
+  std::int64_t cents;
+};
+struct SetStock {
+  casty::reply_to<casty::done> reply_to;
+  std::int64_t count = 1;
+};
+struct Article : casty::protocol<SetPrice, SetStock> {};
+
 // Takes each step of its start when a line arrives in the pipe.
 int serve_in_steps(casty::actor_system& system, const std::string& pipe) {
   casty::http_gateway api(system);
@@ -203,6 +214,9 @@ int serve(casty::actor_system& system, const casty::sharded_ref<Wait>& waiters,
   }
   if (given.contains("shelves")) {
     expose_shelves(api);
+  }
+  if (given.contains("prices")) {
+    api.expose<SetPrice, SetStock>(casty::entity_type<Article>("articles"));
   }
   require_refusal(casty::errc::name_taken, [&] { api.expose<Hidden, Deposit>(accounts); });
   require_refusal(casty::errc::bad_argument,

@@ -26,9 +26,10 @@ class Case(unittest.TestCase):
         os.environ["XDG_RUNTIME_DIR"] = str(cls.folder)
 
     @classmethod
-    def start(cls, host, *options):
+    def start(cls, host, *options, more=""):
         folder = tempfile.mkdtemp(dir=cls.folder)
-        return cls.enterClassContext(Gateway(NODE, folder, settings_of(host), *options))
+        settings = settings_of(host, more=more)
+        return cls.enterClassContext(Gateway(NODE, folder, settings, *options))
 
     def assert_problem(self, reply, status, **members):
         self.assertEqual(reply[0], status, reply)
@@ -233,6 +234,20 @@ class Doubts(Case):
             self.assert_problem(api.call("/accounts/" + path), 404, code="no_route")
         self.assertEqual(api.call("/accounts/a/b/GetId"), (200, "a/b"))
         self.assertEqual(api.call("/accounts/a%2F/GetId"), (200, "a/"))
+
+    def test_the_edition_is_strict_and_applies_defaults(self):
+        api = self.start(next(hosts), "books", more="[system]\nedition = 2027")
+        self.assert_problem(self.quote(api, 200), 400, pointer="/order/speed")
+        self.assertEqual(api.call("/books/a/Bid", {"price": 1})[0], 200)
+        for key in ['"k"', '"k";v=1']:
+            self.assertEqual(api.call("/accounts/a/Deposit", {"cents": 1}, key), (200, 1))
+
+    def test_a_write_whose_omitted_field_is_zero_gets_a_warning(self):
+        api = self.start(next(hosts), "prices", more="[system]\nedition = 2027")
+        wait_until("the warning", lambda: "callers may omit" in api.log.read_text())
+        warnings = [each for each in api.log.read_text().splitlines() if "may omit" in each]
+        self.assertEqual(len(warnings), 1, warnings)
+        self.assertIn("SetPrice", warnings[0])
 
 
 class Start(Case):

@@ -127,4 +127,22 @@ TEST_CASE_FIXTURE(stream_files, "persistence/sqlite_backup: a bad source or path
   CHECK(backup_error(source, files.file("late")).find("it was deleted") != std::string::npos);
 }
 
+TEST_CASE_FIXTURE(stream_files,
+                  "persistence/sqlite_backup: a backup refuses the log of the file it replaces") {
+  const std::string restored = files.file("restored");
+  {
+    blocking_journal source(casty::sqlite_journal(files.file("source")));
+    REQUIRE(!source.persist("a", 0, numbered_event(1)).failed());
+    casty::back_up_sqlite_journal(source.inner(), restored);
+    REQUIRE(!source.persist("a", 1, numbered_event(2)).failed());
+    std::filesystem::copy_file(files.file("source-wal"), restored + "-wal");
+  }
+
+  CHECK_THROWS_WITH_AS((void)casty::sqlite_journal(restored), doctest::Contains("it is a backup"),
+                       casty::error);
+
+  std::filesystem::remove(restored + "-wal");
+  CHECK(blocking_journal(casty::sqlite_journal(restored)).load("a", 0).last == 1);
+}
+
 }  // namespace

@@ -168,6 +168,21 @@ if has_postgres_server
     is_parallel: false,
     timeout: 3600,  # the first run builds release 0.4
   )
+  test(
+    'taking_the_edition',
+    python,
+    args: [
+      files('taking_the_edition.py'),
+      'b2a3626a',
+      casty_tool,
+      executable('edition_node', 'edition_node.cpp', kwargs: release_options),
+      find_program('meson').full_path(),
+      cpp.cmd_array(),
+    ],
+    suite: 'previous',
+    is_parallel: false,
+    timeout: 3600,  # the first run builds the release
+  )
   retiring_node = executable('retiring_node', 'retiring_node.cpp', kwargs: release_options)
   postgres_programs = fs.parent(postgres_tools.full_path())
   foreach commit : ['fe771399', 'b2a3626a']

@@ -120,6 +120,7 @@ TEST_CASE("runtime/local_worker: a run on a wrong thread is logged once, and is 
       posted.set_value(run);
     }
   };
+  // NOLINTNEXTLINE(misc-const-correctness): the posted function runs it
   casty::local_worker window(system, {.wake = wake, .budget = 10s});
   bool has_run = false;
 

@@ -20,7 +20,9 @@ using namespace std::chrono_literals;
 // A node with one slot, whose performer blocks until `release`.
 class hanging_node {
  public:
-  explicit hanging_node(std::uint32_t abandoned_max) {
+  explicit hanging_node(std::uint32_t abandoned_max, std::uint32_t edition = 0)
+      : system_(casty::cluster_options{
+            .workers = 1, .log = casty::log_level::off, .edition = edition}) {
     outside_.options = {.at_once = 1, .timeout = 20ms, .abandoned_max = abandoned_max};
     outside_.dig = [shared = gate_](const tills::Dig& /*call*/, const std::string& /*key*/) {
       std::unique_lock lock(shared->mutex);
@@ -29,6 +31,9 @@ class hanging_node {
     };
     (void)tills::host_tills(system_, outside_,
                             {.num_shards = 1, .journal = casty::in_memory_journal()});
+    if (edition != 0) {
+      system_.started();
+    }
   }
   hanging_node(const hanging_node&) = delete;
   hanging_node& operator=(const hanging_node&) = delete;
@@ -64,8 +69,7 @@ class hanging_node {
 
   std::shared_ptr<gate> gate_ = std::make_shared<gate>();
   tills::outside outside_;
-  casty::clustered_actor_system system_{
-      casty::cluster_options{.workers = 1, .log = casty::log_level::off}};
+  casty::clustered_actor_system system_;
 };
 
 void require_rule(bool holds, const std::string& rule) {
@@ -98,6 +102,26 @@ void run_hung_attempts(std::uint32_t abandoned_max) {
   require_rule(node.attempts() == threads, "abandoned_max limits the abandoned threads");
   node.release();
   require_rule(node.reaches(are_all_answered), "a call has exactly one outcome");
+}
+
+void run_hung_attempts_with_edition() {
+  constexpr std::uint32_t calls = 5;
+  hanging_node node(0, 2027);
+  for (std::uint32_t count = 0; count < calls; ++count) {
+    node.call();
+  }
+  const auto have_all_timed_out = [&] {
+    return tills::metric_of(node.system(), "casty_call_attempts_hung") >= calls;
+  };
+  const auto are_all_answered = [&] {
+    const tills::Books books = node.system().ask<tills::Read>(tills::tills["a"]).get();
+    return books.count(tills::entry_kind::dug, 0) == calls;
+  };
+
+  require_rule(node.reaches(have_all_timed_out), "a hung attempt gives up its slot");
+  node.release();
+  require_rule(node.reaches(are_all_answered), "a call has exactly one outcome");
+  require_rule(node.attempts() == calls, "a call has only one abandoned attempt");
 }
 
 void run_stop_with_hung_attempt() {

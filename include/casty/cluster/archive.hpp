@@ -26,6 +26,9 @@ struct export_options {
   std::vector<std::string> skip = {};
   /// Called on the thread of the export.
   std::function<void(const archive_progress&)> on_progress = {};
+  /// With the edition, an export whose archive may lack data fails after it has written the file.
+  /// This option accepts such `archive_summary::omissions`.
+  bool allows_omissions = false;
 };
 
 struct import_options {
@@ -38,7 +41,8 @@ struct import_options {
   /// Called on the thread of the import.
   std::function<void(const archive_progress&)> on_progress = {};
   /// For the test of a backup: entities handle commands, but reminders, deliveries, calls and
-  /// projections wait until `resume_after_export`, also after a restart.
+  /// projections wait until `resume_after_export`, also after a restart. With the edition, an
+  /// import that renames the cluster is always paused.
   bool is_paused = false;
 };
 
@@ -50,7 +54,6 @@ struct archive_summary {
   duration pause = {};                  ///< the longest time for which an export has held writes
   std::vector<std::string> notes = {};  ///< for people: data that was left out, and similar facts
   /// The first notes of an export, so many of them, name data that the archive lacks or may lack.
-  /// A backup job should fail unless it is 0.
   std::uint32_t omissions = 0;
 };
 

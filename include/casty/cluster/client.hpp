@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "casty/cluster/system.hpp"
+#include "casty/config/safe_defaults.hpp"
 
 namespace casty {
 
@@ -42,6 +43,10 @@ struct client_options {
   log_hook log_to = {};
   /// Configuration of the system and its actors. For `[cluster]`, see `client_options_of`.
   shared_configuration config = {};
+  /// 2027 turns on all `safe_defaults`. 0: as in the configuration, and otherwise none.
+  std::uint32_t edition = 0;
+  /// Exceptions from the edition.
+  casty::safe_defaults safe_defaults = {};
 };
 
 /// Returns the name in `[system]`, and `seed_nodes`, `client_secret`, `tls`, `address_map` and

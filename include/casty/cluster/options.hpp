@@ -10,6 +10,7 @@
 
 #include "casty/config/agreed_log_settings.hpp"
 #include "casty/config/cluster_profile.hpp"
+#include "casty/config/safe_defaults.hpp"
 #include "casty/config/shared_configuration.hpp"
 #include "casty/core/deprecated.hpp"
 #include "casty/core/duration.hpp"
@@ -77,7 +78,7 @@ struct cluster_options {
   /// The constructor returns when this number of members is up, including this node.
   std::uint32_t required_quorum = 0;
   /// A folder for the cluster's state, which then survives the restart of all nodes. Each node
-  /// needs its own. Empty: the state is kept in memory.
+  /// needs its own. Empty: in memory, or with the edition a folder beside a SQLite `storage`.
   std::string data_dir = {};
   cluster_profile profile = cluster_profile::standard;
   /// The longest wait for `required_quorum`.
@@ -127,6 +128,11 @@ struct cluster_options {
   /// begins with "postgresql://", or "memory". It turns on `waits_for_started`. A simulation opens
   /// a journal of that kind on its own disks, or in its own database.
   std::string storage = {};
+
+  /// 2027 turns on all `safe_defaults`. 0: as in the configuration, and otherwise none.
+  std::uint32_t edition = 0;
+  /// Exceptions from the edition.
+  casty::safe_defaults safe_defaults = {};
 };
 #pragma GCC diagnostic pop
 

@@ -14,6 +14,7 @@
 
 #include "casty/config/agreed_log_settings.hpp"
 #include "casty/config/cluster_profile.hpp"
+#include "casty/config/safe_defaults.hpp"
 #include "casty/core/deprecated.hpp"
 #include "casty/core/dispatcher.hpp"
 #include "casty/core/log_level.hpp"
@@ -33,6 +34,8 @@ struct system_settings {
   std::uint32_t workers = 0;  ///< threads that run actors; 0: one per usable processor
   double shutdown_deadline_seconds = 10;
   double drain_timeout_seconds = 5;  ///< for the hooks of `before_termination`
+  std::optional<std::uint32_t> edition = {};  ///< see `system_options`
+  casty::safe_defaults safe_defaults = {};
 
   friend bool operator==(const system_settings&, const system_settings&) = default;
 };
@@ -246,6 +249,8 @@ struct configuration {
   /// For errors: the places of the keys of `[cluster]` and `[cluster.log]`. The entry "log.engine"
   /// is "casty.toml:7:1", for example.
   std::map<std::string, std::string> cluster_places = {};
+  /// The warnings with which `safe_defaults::refuses_doubtful_config` refuses a start.
+  std::vector<std::string> likely_mistakes = {};
 
   /// Compares the settings, not the warnings.
   friend bool operator==(const configuration& left, const configuration& right) {

@@ -143,7 +143,7 @@ class http_gateway {
     }
   }
   void add(std::string_view type, const std::vector<detail::http_route>& routes,
-           const detail::http_target& target, const expose_options& options);
+           const detail::http_target& target, const expose_options& given);
 
   std::unique_ptr<parts> parts_;
 };

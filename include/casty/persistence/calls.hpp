@@ -46,6 +46,7 @@ struct call_options {
   duration timeout = duration::seconds(30);
   /// Up to this many blocking attempts give up their slot at their timeout, so that hung attempts
   /// do not stop other calls. Their threads keep running, in addition to `at_once`. At most 1,024.
+  /// With 0, `safe_defaults::frees_hung_slots` decides.
   std::uint32_t abandoned_max = 0;
 };
 

@@ -30,7 +30,10 @@ class log_value {
 
   enum class kind : std::uint8_t { text, integer, natural, truth, real };
   [[nodiscard]] kind type() const noexcept { return kind_; }
-  [[nodiscard]] std::string_view text() const noexcept { return text_; }
+  /// Empty for the other kinds.
+  [[nodiscard]] std::string_view text() const noexcept {
+    return kind_ == kind::text ? text_ : std::string_view();
+  }
   [[nodiscard]] std::int64_t integer() const noexcept { return integer_; }
   [[nodiscard]] std::uint64_t natural() const noexcept { return natural_; }
   [[nodiscard]] double real() const noexcept { return real_; }

@@ -34,6 +34,7 @@ struct entity_options {
   /// `event_sourced`; `snapshot_policy{}` turns them off.
   std::optional<snapshot_policy> snapshots = {};
   std::uint32_t commands_per_write = 64;  ///< at least 1
+  /// Accepts a start without data that casty has found in another form, storage or type.
   bool starts_empty = false;
 
   std::optional<bool> skips_late = {};            ///< true

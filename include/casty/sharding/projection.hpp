@@ -37,8 +37,21 @@ struct shard_projection {
 
 namespace detail {
 
-/// See `event_dispatch`.
-using untyped_handlers = shared_function<task<void>(const positioned_event&)>;
+struct untyped_handlers {
+  shared_function<task<void>(const positioned_event&)> dispatch = {};  // see `event_dispatch`
+  bool (*handles)(const stored_value& event) = nullptr;
+};
+template <class Events>
+inline constexpr bool (*is_any_of)(const stored_value&) = nullptr;
+template <class... Events>
+inline constexpr bool (*is_any_of<meta::type_list<Events...>>)(const stored_value&) =
+    [](const stored_value& event) {
+      bool is_found = false;  // a list, because clang limits a fold to 256 operands
+      (void)std::initializer_list<bool>{(is_found = is_found || is_stored_as<Events>(event))...};
+      return is_found ||
+             detail::respell_event(event, spelled_events<Events...>, unknown_events::skipped)
+                 .has_value();
+    };
 using untyped_projection = shard_projection<untyped_handlers>;
 using projection_factory = shared_function<untyped_projection(std::uint32_t part)>;
 
@@ -53,11 +66,13 @@ template <class OnEvent>
   if constexpr (std::is_same_v<event_flaw, wire::detail::no_flaw> &&
                 has_clear_names<messages_of<events>> &&
                 all_fit<events, positioned_event_tag, typename OnEvent::types>) {
+    auto dispatch = [handlers = std::move(typed.on_event),
+                     ignores = typed.ignores_new_fields](const positioned_event& placed) {
+      return event_dispatch<OnEvent>{handlers, ignores}(placed);
+    };
     return {std::move(typed.offset),
-            untyped_handlers([handlers = std::move(typed.on_event),
-                              ignores = typed.ignores_new_fields](const positioned_event& placed) {
-              return event_dispatch<OnEvent>{handlers, ignores}(placed);
-            }),
+            untyped_handlers{decltype(untyped_handlers::dispatch)(std::move(dispatch)),
+                             is_any_of<messages_of<events>>},
             std::move(typed.on_page), std::move(typed.on_reset), typed.every};
   } else {
     (void)&behaviors::project<OnEvent>;  // reports the mistake

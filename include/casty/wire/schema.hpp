@@ -23,7 +23,11 @@ namespace casty {
 ///       static constexpr bool is_exact = true;                          // see `wire::is_exact`
 ///       static constexpr bool is_lossless = true;                       // see wire/guesses.hpp
 ///       static bank::Deposited sample();                                // see `wire::check_lock`
+///       static constexpr std::uint32_t names_revision = 1;              // see below
 ///     };
+///
+/// An entity refuses to start if a field or an enumerator of a stored type has changed its place.
+/// If you have exchanged names on purpose, and the stored values are right, raise `names_revision`.
 ///
 /// A new field at the end with a default value needs no specialization: a reader defaults missing
 /// fields, and skips unknown ones. Every other change of a stored type needs a new version, and an

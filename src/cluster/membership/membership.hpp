@@ -248,6 +248,8 @@ class membership {
   [[nodiscard]] duration heartbeats_to_all_delay() const noexcept;
   /// Founders for which this node waits.
   [[nodiscard]] std::vector<std::string> missing_founders() const;
+  /// False while this node waits to form a cluster, unless a member has replied.
+  [[nodiscard]] bool may_have_cluster() const noexcept { return !formation_ || !contact_.empty(); }
   [[nodiscard]] const std::vector<node_description>& callers() const noexcept { return callers_; }
   /// A member of an existing cluster that has not admitted this node for a while, or nothing.
   [[nodiscard]] std::string idle_contact() const;

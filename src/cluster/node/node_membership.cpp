@@ -249,6 +249,7 @@ void node_membership::run_maintenance() {
   if (const std::string failure = driver_.store_failure(); !failure.empty()) {
     store_changed(failure);
   }
+  named_services_.hosting.findings->check_disk(system_.log());
   is_too_large_logged_ = false;
   std::erase_if(sent_at_, [&](const auto& each) {
     const bool is_unused = now - each.second > unused_max;

@@ -53,6 +53,10 @@ class node_membership final : private membership_host, private remote::cluster_m
   [[nodiscard]] member_events& events() noexcept { return events_; }
   /// Founders for which this node waits.
   [[nodiscard]] std::vector<std::string> missing_founders() const;
+  /// False if this node waits to form a cluster, and no member has replied lately.
+  [[nodiscard]] bool may_have_cluster() const {
+    return driver_.core() == nullptr || driver_.core()->may_have_cluster();
+  }
   /// See `admin::blockage`.
   [[nodiscard]] std::string blockage() const { return admin_.blockage(now()); }
   /// The names in `seed_nodes`. They matter while this node has no cluster.

@@ -144,7 +144,9 @@ cluster_options node_options_of(const client_options& options) {
           .workers = options.workers,
           .log = options.log,
           .log_to = options.log_to,
-          .config = options.config};
+          .config = options.config,
+          .edition = options.edition,
+          .safe_defaults = options.safe_defaults};
 }
 
 }  // namespace casty::cluster

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <filesystem>
 #include <future>
+#include <system_error>
 #include <utility>
 
 #include <sys/resource.h>
@@ -10,6 +12,7 @@
 #include "cluster/node/credential_report.hpp"
 #include "cluster/node/store_options.hpp"
 #include "consensus/threaded_store.hpp"
+#include "persistence/folders.hpp"
 #include "persistence/postgres/open_journal.hpp"
 #include "runtime/services/system_services.hpp"
 
@@ -101,6 +104,17 @@ std::uint64_t socket_platform::incarnation() const noexcept { return net::new_in
 std::size_t socket_platform::descriptors_max() const noexcept {
   rlimit limit = {};
   return ::getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur : SIZE_MAX;
+}
+
+bool socket_platform::has_path(const std::string& path) {
+  std::error_code failed;
+  return std::filesystem::exists(path, failed);
+}
+
+bool socket_platform::create_folder(const std::string& path) {
+  std::error_code failed;
+  const std::filesystem::path parent = std::filesystem::absolute(path, failed).parent_path();
+  return has_path(parent) && !detail::create_durable_folder(path);
 }
 
 void socket_platform::wait_until(const std::function<bool()>& done, duration timeout) {

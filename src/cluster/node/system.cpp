@@ -1,18 +1,13 @@
 #include "casty/cluster/system.hpp"
 
-#include <dlfcn.h>
-
 #include <algorithm>
 #include <array>
 #include <atomic>
 #include <charconv>
 #include <cstddef>
-#include <map>
 #include <memory>
-#include <mutex>
 #include <new>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include <boost/asio/ip/address.hpp>
@@ -24,11 +19,10 @@
 #include "cluster/node/node_membership.hpp"
 #include "cluster/node/node_observer.hpp"
 #include "cluster/node/node_options.hpp"
+#include "cluster/node/safe_options.hpp"
 #include "cluster/node/socket_platform.hpp"
 #include "cluster/node/store_options.hpp"
 #include "cluster/node/unused_settings.hpp"
-#include "cluster/services/protocols.hpp"
-#include "core/fork_locks.hpp"
 #include "core/reject_if.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "remote/node.hpp"
@@ -39,39 +33,9 @@
 #include "runtime/state/worker.hpp"
 #include "runtime/system/engine.hpp"
 
-// Before glibc 2.34 they are in libdl, which each program with plugins has.
-#pragma weak dladdr
-#pragma weak dlerror
-#pragma weak dlopen
-
 namespace casty {
 
 namespace {
-
-struct protocol_table {
-  std::mutex mutex;
-  std::map<const void*, const wire::protocol_descriptor*> by_key;
-  std::set<const void*> with_local_services;
-};
-
-// Files describe their protocols before `main`, in any order. Nodes may outlive static objects.
-protocol_table& protocols() {
-  static auto* const table = new protocol_table;
-  return *table;
-}
-
-[[gnu::constructor]] void hold_protocols_during_fork() {
-  detail::hold_during_fork(protocols().mutex);
-}
-
-// The table outlives `dlclose`, and the actors of other binaries use its descriptors, too.
-void keep_loaded(const void* address) noexcept {
-  Dl_info binary = {};
-  if (&::dladdr != nullptr && &::dlopen != nullptr && ::dladdr(address, &binary) != 0 &&
-      ::dlopen(binary.dli_fname, RTLD_LAZY | RTLD_NOLOAD | RTLD_NODELETE) == nullptr) {
-    (void)::dlerror();  // the address is in the executable
-  }
-}
 
 // One hostile host must leave file descriptors for other peers, and for the program.
 net::endpoint_options endpoint_options_for(std::size_t descriptors) {
@@ -83,52 +47,12 @@ net::endpoint_options endpoint_options_for(std::size_t descriptors) {
   return options;
 }
 
-}  // namespace
-
-const wire::protocol_descriptor* detail::description_of(const void* protocol) {
-  protocol_table& table = protocols();
-  const std::lock_guard lock(table.mutex);
-  const auto found = table.by_key.find(protocol);
-  return found == table.by_key.end() ? nullptr : found->second;
-}
-
-void detail::keep_services_local(const void* protocol) {
-  protocol_table& table = protocols();
-  const std::lock_guard lock(table.mutex);
-  table.with_local_services.insert(protocol);
-}
-
-bool detail::has_local_services(const void* protocol) {
-  protocol_table& table = protocols();
-  const std::lock_guard lock(table.mutex);
-  return table.with_local_services.contains(protocol);
-}
-
-cluster::known_protocol cluster::find_protocol(std::string_view name) {
-  protocol_table& table = protocols();
-  const std::lock_guard lock(table.mutex);
-  const auto found = std::ranges::find_if(
-      table.by_key, [&](const auto& each) { return each.second->name == name; });
-  return found == table.by_key.end() ? known_protocol()
-                                     : known_protocol{found->first, found->second};
-}
-
-void detail::describe_protocol(const wire::protocol_descriptor& descriptor) {
-  const void* const protocol = identify(*descriptor.type);
-  protocol_table& table = protocols();
-  std::unique_lock lock(table.mutex);
-  if (table.by_key.try_emplace(protocol, &descriptor).second) {
-    lock.unlock();  // another thread may hold the lock of the loader, and describe a protocol
-    keep_loaded(&descriptor);
-  }
-}
-
-namespace {
-
 constexpr duration flush_timeout_max = duration::seconds(1);
 constexpr duration leave_timeout = duration::seconds(11);   // the core gives up after 10 s
 constexpr duration reply_timeout = duration::seconds(5);    // the default of an ask
 constexpr duration lookups_timeout = duration::seconds(5);  // a name server has 4 s
+constexpr duration first_reply_timeout = duration::seconds(1);
+constexpr duration admission_timeout = duration::seconds(15);  // longer than a failover
 
 // The advertised address. It has the host as configured, because the IP address may change, and
 // certificates seldom contain it.
@@ -152,7 +76,9 @@ system_options system_options_of(const cluster_options& options) {
           .workers = options.workers,
           .log = options.log,
           .log_to = options.log_to,
-          .config = options.config};
+          .config = options.config,
+          .edition = options.edition,
+          .safe_defaults = options.safe_defaults};
 }
 
 cluster::configured_timing timing_in(const cluster_options& options) {
@@ -216,7 +142,10 @@ struct clustered_actor_system::parts {
                            ? std::nullopt
                            : std::optional(options.started_after));
     membership->services().hosting.configure(
-        options, detail::services_of(system)->owned_platform != nullptr);
+        options, detail::services_of(system)->safe,
+        detail::services_of(system)->owned_platform != nullptr);
+    membership->services().hosting.await_cluster = [this] { await_cluster(); };
+    enlist(detail::services_of(system)->measures.sources, membership->services().hosting.findings);
     membership->services().transfers.awaits_import = options.awaits_import;
     membership->services().shards.set_level_max(options.level_max);
     membership->clients().set_limit(options.clients_max);
@@ -232,6 +161,7 @@ struct clustered_actor_system::parts {
     node.finish_jobs = [this](duration timeout) { return finish_jobs(timeout); };
     node.leave_cluster = [this] { leave_cluster(); };
     node.program_started = [this, &system, has_storage = !options.storage.empty()] {
+      membership->services().hosting.run_start_checks();
       ++node.start_declarations;
       detail::services_of(system)->measures.is_ready_without_observer = has_storage;
       platform->transport().post([this] { membership->program_started(); });
@@ -295,6 +225,18 @@ struct clustered_actor_system::parts {
       platform->transport().post([this] { start_membership(); });
     }
     return *membership;
+  }
+
+  // A running cluster replies at once, but may need some seconds to admit the node.
+  void await_cluster() {
+    const duration silent_at = platform->transport().now() + first_reply_timeout;
+    const auto is_known = [&] {
+      return membership->services().shards.is_in_memory({}).has_value() ||
+             (platform->transport().now() >= silent_at && !membership->may_have_cluster());
+    };
+    if (!detail::worker::is_worker_thread()) {
+      platform->wait_until(is_known, admission_timeout);
+    }
   }
 
   // Throws if a name in `seed_nodes` has several addresses, and `required_quorum` is missing.
@@ -396,9 +338,12 @@ struct clustered_actor_system::parts {
 clustered_actor_system::clustered_actor_system(const cluster_options& options)
     : actor_system(system_options_of(options)) {
   cluster::check_options(options);
-  cluster::warn_of_ignored_keys(log(), options);
-  parts_ = std::make_unique<parts>(*this, options,
-                                   std::make_unique<cluster::socket_platform>(*this, options));
+  const safe_defaults& safe = inside()->safe;
+  cluster::warn_of_ignored_keys(log(), options, safe.refuses_doubtful_config.is_on());
+  auto network = std::make_unique<cluster::socket_platform>(*this, options);
+  const cluster_options settled =
+      cluster::with_safe_defaults_on_disk(options, safe, *network, log());
+  parts_ = std::make_unique<parts>(*this, settled, std::move(network));
   parts::check_seed_names(*this, options);
   if (options.required_quorum != 0) {
     wait_for_members(options);
@@ -408,8 +353,10 @@ clustered_actor_system::clustered_actor_system(const cluster_options& options)
 clustered_actor_system::clustered_actor_system(const cluster_options& options,
                                                const platform& platform,
                                                std::unique_ptr<remote::node_platform> network)
-    : actor_system(system_options_of(options), platform),
-      parts_(std::make_unique<parts>(*this, options, std::move(network))) {
+    : actor_system(system_options_of(options), platform) {
+  const cluster_options settled =
+      cluster::with_safe_defaults(options, inside()->safe, *network, log());
+  parts_ = std::make_unique<parts>(*this, settled, std::move(network));
   parts::check_seed_names(*this, options);
 }
 

@@ -5,6 +5,7 @@
 
 #include "config/resolving.hpp"
 #include "config/unknown_key.hpp"
+#include "core/reject_if.hpp"
 
 namespace casty::cluster {
 
@@ -19,7 +20,7 @@ void warn_of_setting(const logger& log, const std::string& place, const std::str
 
 }  // namespace
 
-void warn_of_ignored_keys(const logger& log, const cluster_options& options) {
+void warn_of_ignored_keys(const logger& log, const cluster_options& options, bool refuses) {
   const configuration* const config = options.config.get();
   if (config == nullptr) {
     return;
@@ -77,9 +78,10 @@ void warn_of_ignored_keys(const logger& log, const cluster_options& options) {
     keys += keys.empty() ? "tls" : ", tls";
   }
   if (!keys.empty()) {
-    warn_of_setting(log, place,
-                    "the options of this node ignore " + keys +
-                        " of [cluster]; begin with cluster_options_of(config)");
+    const std::string text = "the options of this node ignore " + keys +
+                             " of [cluster]; begin with cluster_options_of(config)";
+    reject_if(refuses, place.empty() ? text : place + ": " + text);
+    warn_of_setting(log, place, text);
   }
 }
 

@@ -8,6 +8,7 @@
 #include "casty/config/settings.hpp"
 #include "casty/persistence/sqlite_journal.hpp"
 #include "cluster/services/storage_place.hpp"
+#include "core/reject_if.hpp"
 #ifdef CASTY_HAS_POSTGRES
 #include "persistence/postgres/open_journal.hpp"
 #endif
@@ -61,6 +62,18 @@ storage_engine kind_of_storage(std::string_view storage) {
                   R"("sqlite:data/events.db", "postgresql://HOST/DATABASE", or "memory")");
 }
 
+std::string sqlite_path_of(std::string_view storage) {
+  return std::string(storage.starts_with(sqlite_scheme) ? storage.substr(sqlite_scheme.size())
+                                                        : "");
+}
+
+void node_hosting::run_start_checks() {
+  for (const std::function<void()>& each : start_checks_.get()) {
+    each();
+  }
+  start_checks_.change([](auto& checks) { checks.clear(); });
+}
+
 std::vector<wire::detail::named_value> node_hosting::names_for(const std::string& type) const {
   std::vector<wire::detail::named_value> found;
   for (const auto& [hosted, own] : names.get()) {
@@ -69,13 +82,16 @@ std::vector<wire::detail::named_value> node_hosting::names_for(const std::string
   return found;
 }
 
-void node_hosting::configure(const cluster_options& options, bool is_real) {
+void node_hosting::configure(const cluster_options& options, const safe_defaults& safe,
+                             bool is_real) {
   storage = options.storage;
   version = options.version;
   if (!is_real) {
     return;
   }
   data_dir_ = options.data_dir;
+  refuses_empty_start_ = safe.refuses_empty_start.is_on();
+  has_seeds_ = !options.seed_nodes.empty();
   if (const configuration* const config = options.config.get();
       config != nullptr && !config->cluster_places.empty()) {
     const std::string& place = config->cluster_places.begin()->second;  // FILE:LINE:COLUMN
@@ -89,7 +105,7 @@ void node_hosting::configure(const cluster_options& options, bool is_real) {
 }
 
 journal node_hosting::open_checked(storage_engine engine, const std::string& place,
-                                   const logger& log) const {
+                                   const logger& log, bool starts_empty) const {
   std::string shown = engine == storage_engine::postgres ? uri_without_secrets(place) : place;
   bool had_file = false;
   if (engine == storage_engine::sqlite) {
@@ -97,16 +113,34 @@ journal node_hosting::open_checked(storage_engine engine, const std::string& pla
     std::error_code failed;
     had_file = std::filesystem::exists(place, failed);
   }
+  const std::string former = data_dir_.empty() ? "" : recorded_storage(data_dir_);
+  const bool is_gone = former == shown && engine == storage_engine::sqlite && !had_file;
+  // A default `data_dir` may have been copied together with its file.
+  const bool has_same_file =
+      had_file && !former.empty() &&
+      (data_dir_ == default_data_dir_of(place) || is_same_sqlite_file(former, place));
+  const bool has_changed = !former.empty() && former != shown && !has_same_file;
+  // Replicas can fill a file that is gone.
+  reject_if(refuses_empty_start_ && is_gone && !has_seeds_,
+            "the file of " + shown + " is gone; restore it, or delete the data_dir '" + data_dir_ +
+                "' to begin empty");
+  reject_if(refuses_empty_start_ && has_changed && !starts_empty,
+            "storage has changed from " + former + " to " + shown +
+                "; restore the former value, or move the data with casty cluster export and "
+                "import; if the new storage has the data, delete storage.txt in the data_dir '" +
+                data_dir_ + "'; to begin empty, empty that folder on all nodes");
   journal opened = open_real(engine, place);
   log.info("the node has opened its storage", {{"storage", shown}});
-  const std::string former = data_dir_.empty() ? "" : exchange_recorded_storage(data_dir_, shown);
-  if (former == shown && engine == storage_engine::sqlite && !had_file) {
+  findings->watch(engine, place, log);
+  if (!data_dir_.empty() && former != shown) {
+    record_storage(data_dir_, shown);
+  }
+  if (is_gone) {
     log.warning(
         "the file of storage is gone, while data_dir has stayed; the node begins with an empty "
         "file, and only replicas on other nodes can fill it",
         {{"storage", shown}, {"data_dir", data_dir_}});
-  } else if (!former.empty() && former != shown &&
-             !(had_file && is_same_sqlite_file(former, place))) {
+  } else if (has_changed) {
     log.warning(
         "storage has changed, while data_dir has stayed; unless the new storage has the same data, "
         "entities may wait or begin empty; restore the former value, or move the data with casty "
@@ -116,7 +150,7 @@ journal node_hosting::open_checked(storage_engine engine, const std::string& pla
   return opened;
 }
 
-journal node_hosting::opened_storage(const logger& log) {
+journal node_hosting::opened_storage(const logger& log, bool starts_empty) {
   const std::lock_guard lock(mutex_);
   if (opened_) {
     return *opened_;
@@ -125,7 +159,7 @@ journal node_hosting::opened_storage(const logger& log) {
   const std::string place =
       engine == storage_engine::sqlite ? storage.substr(sqlite_scheme.size()) : storage;
   return opened_.emplace(open_simulated ? open_simulated(engine, place)
-                                        : open_checked(engine, place, log));
+                                        : open_checked(engine, place, log, starts_empty));
 }
 
 }  // namespace casty::cluster

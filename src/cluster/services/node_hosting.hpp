@@ -11,10 +11,13 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "casty/config/safe_defaults.hpp"
 #include "casty/persistence/journal.hpp"
 #include "casty/runtime/log.hpp"
+#include "cluster/services/storage_findings.hpp"
 #include "observe/event_text.hpp"
 #include "runtime/services/measures.hpp"
 
@@ -35,13 +38,24 @@ enum class storage_engine : std::uint8_t { memory, sqlite, postgres };
 ///                 password.
 [[nodiscard]] storage_engine kind_of_storage(std::string_view storage);
 
+/// The path of a SQLite storage; empty for all others.
+[[nodiscard]] std::string sqlite_path_of(std::string_view storage);
+
 /// @thread  Any. The plain fields are set before the program gets its node.
 class node_hosting {
  public:
   /// @param is_real  False in a simulation, which must not depend on this machine.
-  void configure(const cluster_options& options, bool is_real);
-  /// @throws  See `clustered_actor_system::storage`.
-  [[nodiscard]] journal opened_storage(const logger& log);
+  void configure(const cluster_options& options, const safe_defaults& safe, bool is_real);
+  /// @param starts_empty  Accepts a storage that has changed.
+  /// @throws              See `clustered_actor_system::storage`.
+  [[nodiscard]] journal opened_storage(const logger& log, bool starts_empty = false);
+
+  /// `check` throws to refuse the start of the program.
+  void add_start_check(std::function<void()> check) {
+    start_checks_.change([&check](auto& checks) { checks.push_back(std::move(check)); });
+  }
+  /// A check stays until it has passed.
+  void run_start_checks();
 
   // As in `cluster_options`.
   std::string storage;
@@ -53,6 +67,9 @@ class node_hosting {
   /// Of the test kit: they come before and after the start of a hosted type.
   std::function<void(sharding_options& options)> adapt_options;
   std::function<void(const std::string& type)> await_type;
+  /// Blocks until this node has joined its cluster, or has found none that runs.
+  std::function<void()> await_cluster;
+  std::shared_ptr<storage_findings> findings = std::make_shared<storage_findings>();
 
   /// The names of a type's values, and then those of the other hosted types, to which it may send.
   [[nodiscard]] std::vector<wire::detail::named_value> names_for(const std::string& type) const;
@@ -63,10 +80,13 @@ class node_hosting {
 
  private:
   [[nodiscard]] journal open_checked(storage_engine engine, const std::string& place,
-                                     const logger& log) const;
+                                     const logger& log, bool starts_empty) const;
 
   std::string data_dir_;
   std::string config_file_;
+  bool refuses_empty_start_ = false;
+  bool has_seeds_ = false;
+  detail::locked<std::vector<std::function<void()>>> start_checks_;
   std::mutex mutex_;
   std::optional<journal> opened_;
 };

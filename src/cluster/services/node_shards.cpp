@@ -1,7 +1,6 @@
 #include "cluster/services/node_shards.hpp"
 
 #include <algorithm>
-#include <exception>
 #include <variant>
 
 #include "casty/core/error.hpp"
@@ -45,31 +44,6 @@ std::string text_of_conflict(const cluster_state& state, const shard_type& agree
   const auto* const user = state.find(agreed.users.front());  // a client has no list of users
   return (user == nullptr ? "a member" : "the member " + user->node.address) +
          " has spawned the type for " + both + "; a stopped member counts until it is removed";
-}
-
-// A strategy that fails has no effect. Its first failure is logged.
-shard_strategy checked_strategy(const logger& log, const casty::detail::shard_type_options& type) {
-  return [=, has_failed = false](const std::vector<cluster_member>& members,
-                                 const std::vector<std::uint64_t>& owners) mutable {
-    std::string reason;
-    try {
-      std::vector<std::uint64_t> wanted = type.strategy(members, owners);
-      if (wanted.size() == owners.size()) {
-        return wanted;
-      }
-      reason = "it returns " + std::to_string(wanted.size()) + " owners for " +
-               std::to_string(owners.size()) + " shards";
-    } catch (const std::exception& failed) {
-      reason = failed.what();
-    } catch (...) {
-      reason = "it throws an unknown exception";
-    }
-    if (!std::exchange(has_failed, true)) {
-      log.error("the shard strategy of a type fails, and is ignored",
-                {{"type", type.name}, {"reason", reason}});
-    }
-    return std::vector<std::uint64_t>(owners.size());
-  };
 }
 
 }  // namespace
@@ -123,6 +97,11 @@ std::uint32_t node_shards::num_shards_in_use(const std::string& type) {
   const std::lock_guard lock(mutex_);
   const auto found = definitions_.find(type);
   return found == definitions_.end() ? 0 : found->second.num_shards;
+}
+
+std::optional<bool> node_shards::is_in_memory(const std::string& type) {
+  const std::lock_guard lock(mutex_);
+  return types_in_memory_ ? std::optional(types_in_memory_->contains(type)) : std::nullopt;
 }
 
 std::vector<std::string> node_shards::type_names() {
@@ -263,6 +242,7 @@ void node_shards::publish(const std::string& type, journal_record record) {
 
 void node_shards::record_changed(member_id writer, const std::string& key,
                                  const std::string* value) {
+  names_.record_changed(writer, key, value);
   if (key == level_key && value != nullptr) {
     const std::lock_guard lock(mutex_);
     levels_[writer] = published_level::in_record(value);
@@ -344,7 +324,8 @@ void node_shards::report_obstacles() {
 std::vector<spawned_type> node_shards::spawned_types() const {
   return transformed(types_, [this](const auto& each) {
     const auto& [name, type] = each;
-    return spawned_type{name, type.table_obstacle, transport_.now() - type.changed_at};
+    return spawned_type{name, type.table_obstacle, transport_.now() - type.changed_at,
+                        lone_copies_.has_one_copy(name)};
   });
 }
 
@@ -423,6 +404,12 @@ void node_shards::state_changed(const cluster_state& state, member_id self) {
         definitions_[name] = type.definition;
       }
     }
+    types_in_memory_.emplace();
+    for (const auto& [name, type] : state.get().copies) {
+      if (has_stores_in_memory(type)) {
+        types_in_memory_->insert(name);
+      }
+    }
   }
   if (self_ != self) {
     self_ = self;
@@ -442,6 +429,7 @@ void node_shards::state_changed(const cluster_state& state, member_id self) {
   for (auto& [name, type] : types_) {
     update(state, name, type);
     find_table_obstacle(state, name, type);
+    lone_copies_.update(state, self_, type.options);
   }
   report_obstacles();
 }
@@ -572,6 +560,7 @@ void node_shards::begin_batch() {
 }
 
 void node_shards::member_ended(const member_ending& ending) {
+  lone_copies_.clear();
   waiting_moves_.clear();
   awaiting_import_.clear();
   is_import_awaited_ = false;

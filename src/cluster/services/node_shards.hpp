@@ -20,6 +20,8 @@
 #include "casty/runtime/log.hpp"
 #include "cluster/membership/levels.hpp"
 #include "cluster/services/hosted_types.hpp"
+#include "cluster/services/lone_copies.hpp"
+#include "cluster/services/member_names.hpp"
 #include "cluster/services/node_copies.hpp"
 #include "cluster/services/node_journals.hpp"
 #include "cluster/services/shard_allocator.hpp"
@@ -46,6 +48,7 @@ struct spawned_type {
   std::string name;
   std::string table_obstacle;  // if not empty, no shard serves this node
   duration unchanged_for;      // since an obstacle has appeared, or an owner has changed
+  bool has_one_copy = false;   // for some time, although other members could keep copies
 };
 
 /// @thread  The network's, except for the functions of `shard_directory`.
@@ -93,6 +96,12 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
                          is_hosted ? std::optional<std::string>("") : std::nullopt);
     });
   }
+  /// See `member_names`.
+  void publish_names(const std::string& type, std::shared_ptr<const observe::known_names> names) {
+    transport_.post([this, type, names = std::move(names)] { names_.publish(type, names); });
+  }
+  /// Whether the cluster keeps the copies of a type in memory. Nothing before this node has joined.
+  [[nodiscard]] std::optional<bool> is_in_memory(const std::string& type);
   [[nodiscard]] std::uint8_t required_level() const noexcept { return required_level_.load(); }
   /// Whether the cluster has agreed on the level of a stored feature. It takes no lock.
   [[nodiscard]] bool has_level_of(feature used) const noexcept {
@@ -209,6 +218,8 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   std::string logged_level_obstacle_;
   std::map<std::string, open_type> types_;
   shard_strategies strategies_;
+  member_names names_{log_, host_};
+  lone_copies lone_copies_{log_, transport_};
   unused_data unused_{log_, transport_, [this](const std::string& type) {
                         return types_.contains(type) || num_shards_in_use(type) != 0;
                       }};
@@ -228,6 +239,7 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   std::string leaders_obstacle_;
   std::unique_ptr<net::operation> forgetting_obstacle_;  // only on the thread of the network
   std::map<std::string, shard_definition> definitions_;  // of types that members use
+  std::optional<std::set<std::string>> types_in_memory_;
   casty::detail::member_list members_ = std::make_shared<const std::vector<member_id>>();
   std::map<std::string, std::shared_ptr<casty::detail::shard_observer>, std::less<>> observers_;
   hosted_types hosted_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <exception>
 #include <set>
 #include <string_view>
 #include <tuple>
@@ -404,6 +405,30 @@ std::vector<leader_duty::addressed_message> shard_allocator::take_messages(
   return transformed(planned, [](const auto& each) {
     return addressed_message{each.first, move_request{.moves = each.second}};
   });
+}
+
+shard_strategy checked_strategy(const logger& log, const casty::detail::shard_type_options& type) {
+  return [=, has_failed = false](const std::vector<cluster_member>& members,
+                                 const std::vector<std::uint64_t>& owners) mutable {
+    std::string reason;
+    try {
+      std::vector<std::uint64_t> wanted = type.strategy(members, owners);
+      if (wanted.size() == owners.size()) {
+        return wanted;
+      }
+      reason = "it returns " + std::to_string(wanted.size()) + " owners for " +
+               std::to_string(owners.size()) + " shards";
+    } catch (const std::exception& failed) {
+      reason = failed.what();
+    } catch (...) {
+      reason = "it throws an unknown exception";
+    }
+    if (!std::exchange(has_failed, true)) {
+      log.error("the shard strategy of a type fails, and is ignored",
+                {{"type", type.name}, {"reason", reason}});
+    }
+    return std::vector<std::uint64_t>(owners.size());
+  };
 }
 
 }  // namespace casty::cluster

@@ -8,7 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "casty/cluster/detail/shard_directory.hpp"
 #include "casty/cluster/shard_strategy.hpp"
+#include "casty/runtime/log.hpp"
 #include "cluster/membership/leader_duty.hpp"
 #include "cluster/state/cluster_state.hpp"
 
@@ -72,5 +74,9 @@ class shard_allocator final : public leader_duty {
   duration request_at_ = {};
   std::uint64_t settled_at_ = 0;  // the index of a state in which no replicated shard must move
 };
+
+/// The strategy of a type. If it fails, it has no effect, and its first failure is logged.
+[[nodiscard]] shard_strategy checked_strategy(const logger& log,
+                                              const casty::detail::shard_type_options& type);
 
 }  // namespace casty::cluster

@@ -8,6 +8,19 @@
 
 namespace casty::cluster {
 
+namespace {
+
+constexpr const char* data_dir_extension = ".cluster";
+
+// A line without its end was not written completely, and counts as missing.
+std::string line_in(const std::filesystem::path& record) {
+  std::ifstream file(record);
+  std::string line;
+  return std::getline(file, line).good() ? line : "";
+}
+
+}  // namespace
+
 std::string checked_sqlite_path(const std::string& path, const std::string& config_file) {
   namespace fs = std::filesystem;
   std::error_code failed;
@@ -42,16 +55,34 @@ std::string uri_without_secrets(std::string_view uri) {
   return "postgresql://" + std::string(uri.substr(0, uri.find('?')));
 }
 
-std::string exchange_recorded_storage(const std::string& data_dir, const std::string& storage) {
-  const std::filesystem::path record = std::filesystem::path(data_dir) / "storage.txt";
-  std::string former;
-  if (std::ifstream file(record); !std::getline(file, former).good()) {
-    former.clear();  // a line without its end was not written completely
+std::string recorded_storage(const std::string& data_dir) {
+  return line_in(std::filesystem::path(data_dir) / "storage.txt");
+}
+
+void record_storage(const std::string& data_dir, const std::string& storage) {
+  std::ofstream(std::filesystem::path(data_dir) / "storage.txt") << storage << '\n';
+}
+
+std::string default_data_dir_of(const std::string& file) { return file + data_dir_extension; }
+
+std::string find_data_dir_beside(const std::string& file, const std::string& address) {
+  std::error_code failed;
+  std::filesystem::directory_iterator each(std::filesystem::absolute(file, failed).parent_path(),
+                                           failed);
+  for (; !failed && each != std::filesystem::directory_iterator(); each.increment(failed)) {
+    const std::filesystem::path& folder = each->path();
+    if (folder.extension() == data_dir_extension && line_in(folder / "address.txt") == address) {
+      return folder.string();
+    }
   }
-  if (former != storage) {
-    std::ofstream(record) << storage << '\n';
+  return {};
+}
+
+void record_address(const std::string& data_dir, const std::string& address) {
+  const std::filesystem::path record = std::filesystem::path(data_dir) / "address.txt";
+  if (line_in(record) != address) {
+    std::ofstream(record) << address << '\n';
   }
-  return former;
 }
 
 }  // namespace casty::cluster

@@ -17,9 +17,15 @@ namespace casty::cluster {
 /// Returns a URI of PostgreSQL without its user and parameters, which may contain a password.
 [[nodiscard]] std::string uri_without_secrets(std::string_view uri);
 
-/// Records the storage in `data_dir`, and returns that of the previous start; empty if it is not
-/// known. The record only serves a warning, so failures are ignored.
-[[nodiscard]] std::string exchange_recorded_storage(const std::string& data_dir,
-                                                    const std::string& storage);
+/// The storage of the previous start; empty if it is not known.
+[[nodiscard]] std::string recorded_storage(const std::string& data_dir);
+/// The record only serves a check of the next start, so failures are ignored.
+void record_storage(const std::string& data_dir, const std::string& storage);
+
+[[nodiscard]] std::string default_data_dir_of(const std::string& file);
+/// A default `data_dir` in the folder of `file` that has recorded this address; empty if none has.
+[[nodiscard]] std::string find_data_dir_beside(const std::string& file, const std::string& address);
+/// Ignores failures, like `record_storage`.
+void record_address(const std::string& data_dir, const std::string& address);
 
 }  // namespace casty::cluster

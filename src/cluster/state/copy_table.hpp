@@ -62,6 +62,9 @@ struct replicated_type {
   friend bool operator==(const replicated_type&, const replicated_type&) = default;
 };
 
+/// The present stores decide. After a restart of all nodes, the absent ones do.
+[[nodiscard]] bool has_stores_in_memory(const replicated_type& type);
+
 using copy_table = std::map<std::string, replicated_type>;
 
 inline constexpr std::size_t zone_bytes_max = 256;

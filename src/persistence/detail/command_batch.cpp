@@ -13,6 +13,7 @@
 #include "core/check.hpp"
 #include "core/error_detail.hpp"
 #include "persistence/current_failure.hpp"
+#include "persistence/entities/escaped_effects.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/messaging/limited_log.hpp"
@@ -84,7 +85,7 @@ class command_batch::handler_call {
   [[gnu::always_inline]] void run_plain(void* message, const command_handler& handler) {
     try {
       if (begin(message, handler)) {
-        made_->next = handler.plain(state_->entity(), message, made_->records);
+        made_->next = run_watched(handler, state_->entity(), message, made_->records);
         if (handler.form != handler_form::older) {
           apply_events();
         }

@@ -113,7 +113,9 @@ bool entity_base::has_open_batch() const noexcept { return core_->batch.is_open(
 
 bool entity_base::keeps_command(envelope* command) { return core_->batch.keep_command(command); }
 
-void* entity_base::context_storage() const noexcept { return core_->context.data(); }
+void* entity_base::context_storage() const noexcept {
+  return static_cast<void*>(core_->context.data());
+}
 
 void entity_base::write_batch_before(envelope* command) { core_->batch.write_before(command); }
 

@@ -10,6 +10,7 @@
 #include "casty/runtime/detail/exception_text.hpp"
 #include "persistence/entities/snapshot_cache.hpp"
 #include "persistence/entities/snapshot_checks.hpp"
+#include "persistence/entities/stored_names.hpp"
 #include "persistence/entities/unproven_states.hpp"
 #include "persistence/messages/message_format.hpp"
 #include "persistence/storage_host.hpp"
@@ -197,6 +198,9 @@ task<void> entity_snapshots::load(entity_base& entity, entity_log& log,
       log_ignored(logger_of(log), outdated);
       co_return;
     }
+  }
+  if (const entity_instance* const instance = entity.instance()) {
+    instance->kind->names->require_same_names(snapshot.state.type, log.id());
   }
   std::string_view lost;
   try {

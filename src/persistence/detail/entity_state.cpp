@@ -12,7 +12,9 @@
 #include "casty/persistence/detail/lost_fields_log.hpp"
 #include "core/check.hpp"
 #include "persistence/current_failure.hpp"
+#include "persistence/entities/escaped_effects.hpp"
 #include "persistence/entities/snapshot_checks.hpp"
+#include "persistence/entities/stored_names.hpp"
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/messaging/limited_log.hpp"
 #include "runtime/services/system_services.hpp"
@@ -72,6 +74,15 @@ task<void> entity_state::replay() {
   keys_.reset();
   if (messages_ != nullptr) {
     messages_->reset();
+  }
+  if (const entity_instance* const instance = entity_->instance()) {
+    stored_names& names = *instance->kind->names;
+    if (!names.is_checked()) {
+      auto checking = names.check_in_journal(log_.actor(), instance->kind.get(), log_.store());
+      result<journal_status> status = co_await checking;
+      (void)log_.checked(std::move(status), "loading the stored names");
+    }
+    names.require_same_names();
   }
   const entity_snapshots::start begun = co_await snapshots_.restore(*entity_, log_);
   const logger system_log(system_of(log_.actor()));
@@ -133,6 +144,7 @@ bool entity_state::apply(const stored_value& event, std::uint64_t sequence) {
 
 bool entity_state::replay_of_user(const stored_value& event, std::uint64_t sequence) {
   try {
+    const effect_watch watch(*entity_, handler_kind::event);
     return entity_->replay(event, sequence);
   } catch (...) {
     if (const entity_instance* const instance = entity_->instance()) {
@@ -194,6 +206,7 @@ bool entity_state::settle(const request_scope& request, const void* message, key
 void entity_state::apply_new(const std::vector<stored_value>& events) {
   begin_change();
   drop_shared_replies();
+  const effect_watch watch(*entity_, handler_kind::event);
   for (const stored_value& each : events) {
     [[maybe_unused]] const bool is_known = entity_->replay(each, log_.sequence());
     CASTY_CHECK(is_known, "an entity persists only its own events");

@@ -21,7 +21,8 @@ void throw_unknown_event(std::string_view entity, std::uint64_t sequence, std::s
   throw error(errc::unknown_type,
               "'" + std::string(entity) + "', " + std::to_string(sequence) + ": " +
                   std::string(type) +
-                  " is not an event type of this actor, nor a former name of one");
+                  " is not an event type of this actor, nor a former name of one; keep "
+                  "each stored event, and after a renaming, list its old name in former_names");
 }
 
 void throw_gap(std::string_view entity, std::uint64_t wanted, std::uint64_t found) {

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "persistence/checksum.hpp"
 #include "persistence/log/storage_waits.hpp"
 #include "persistence/storage_host.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
@@ -42,6 +43,24 @@ constexpr std::size_t keys_record_bytes = std::size_t{1} << 20U;
 // The key of a read follows a marker with the same hash and this `schema`; real ones are odd or 0.
 // Release 0.5 reads the marker as a key, and then replaces it with the real entry.
 constexpr std::uint64_t read_marker_schema = 2;
+
+// A key with this bit flipped in its `schema` has the hash of `fields_with_entities`. Release 0.6
+// takes it for the key of another schema, and compares no field.
+constexpr std::uint64_t entity_refs_bit = 4;
+
+std::uint64_t fields_with_entities(const request_scope& request, const void* message) {
+  wire::byte_buffer bytes;
+  request.operations().encode_with_entities(bytes, message);
+  return checksum(bytes.view(), request.key().fields);
+}
+
+bool has_other_fields(const key_entry& known, const request_scope& request, const void* message) {
+  if (request.operations().encode_with_entities != nullptr &&
+      known.kind.schema == (request.key().schema ^ entity_refs_bit)) {
+    return known.fields != fields_with_entities(request, message);
+  }
+  return known.kind.schema == request.key().schema && known.fields != request.key().fields;
+}
 
 void append_stored_key(keys_record& record, const key_entry& known) {
   const auto [high, low] = known.key;
@@ -99,8 +118,8 @@ key_records::~key_records() {
 }
 
 void key_records::update_meter() noexcept {
-  const auto keys = static_cast<std::int64_t>(size());
-  const auto bytes = static_cast<std::int64_t>(keys == 0 ? 0 : sizeof(*this) + table_.heap_bytes());
+  const auto keys = static_cast<std::int32_t>(size());
+  const auto bytes = static_cast<std::int32_t>(keys == 0 ? 0 : sizeof(*this) + table_.heap_bytes());
   if (meter_ != nullptr && (keys != metered_keys_ || bytes != metered_bytes_)) {
     count_keys(*system_, *meter_, keys - metered_keys_, bytes - metered_bytes_);
     metered_keys_ = keys;
@@ -113,6 +132,26 @@ bool key_records::is_half_full(key_budget budget, const message_limits& limits) 
   return 2 * used.keys >= limits.keys_max || 2 * charged_bytes(used) >= bytes_max;
 }
 
+bool key_records::compares_entities(const request_scope& request) const noexcept {
+  return request.operations().encode_with_entities != nullptr &&
+         system_->safe.compares_entity_refs.is_on();
+}
+
+// It comes before the handler, which may move from the message.
+void key_records::note_compared_fields(const request_scope& request, const void* message) {
+  const std::string_view name = request.operations().name;
+  compared_fields_ = request.key().fields;
+  if (compares_entities(request)) {
+    compared_fields_ = fields_with_entities(request, message);
+  } else if (request.operations().encode_with_entities != nullptr &&
+             system_->measures.is_first_report(std::string("uncompared refs ").append(name))) {
+    system_->log.write(log_level::info,
+                       "idempotency keys do not compare the entity refs of this request; set the "
+                       "edition, or safe_defaults::compares_entity_refs",
+                       {{"message", name}});
+  }
+}
+
 // Fields are compared only between equal schemas, so that a message can gain a field.
 bool key_records::settle(const request_scope& request, const void* message, key_budget budget,
                          const message_limits& limits, wall_ms now) {
@@ -121,6 +160,7 @@ bool key_records::settle(const request_scope& request, const void* message, key_
   if (!found) {
     const key_usage& used = table_.usage(budget);
     if (used.keys < limits.keys_max && charged_bytes(used) < bytes_max) {
+      note_compared_fields(request, message);
       return false;
     }
     const wall_ms expiry =
@@ -139,7 +179,7 @@ bool key_records::settle(const request_scope& request, const void* message, key_
   if (known.message && !request.operations().is_titled(known.message->label().name)) {
     refuse_key(request, message, errc::key_reused,
                "the key was used for " + std::string(known.message->label().name));
-  } else if (known.schema == key.schema && found->fields != key.fields) {
+  } else if (has_other_fields(*found, request, message)) {
     refuse_key(request, message, errc::key_reused, "the key was used with other fields");
   } else {
     request.reply_again(message, reply_of_key(*found));
@@ -150,8 +190,10 @@ bool key_records::settle(const request_scope& request, const void* message, key_
 stored_value key_records::add(const request_scope& request, request_records::reply given,
                               key_budget budget, wall_ms now) {
   const key_hash key{request.key().high, request.key().low};
-  key_entry added{key, now, request.key().fields};
-  added.kind = {type_named(request.operations().name), {}, request.key().schema, budget};
+  const std::uint64_t schema =
+      request.key().schema ^ (compares_entities(request) ? entity_refs_bit : 0);
+  key_entry added{key, now, compared_fields_};
+  added.kind = {type_named(request.operations().name), {}, schema, budget};
   if (given) {
     added.kind.reply = given->type;
     added.reply = given->bytes;

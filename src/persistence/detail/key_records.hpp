@@ -53,14 +53,17 @@ class key_records {
   [[nodiscard]] bool is_half_full(key_budget budget, const message_limits& limits) const noexcept;
 
  private:
+  [[nodiscard]] bool compares_entities(const request_scope& request) const noexcept;
+  void note_compared_fields(const request_scope& request, const void* message);
   void update_meter() noexcept;
 
   key_table table_;
+  std::uint64_t compared_fields_ = 0;  // of the request that `settle` has admitted last, for `add`
   system_services* system_;
   entity_meter* meter_ = nullptr;
   // The share of this object in the meter.
-  std::int64_t metered_keys_ = 0;
-  std::int64_t metered_bytes_ = 0;
+  std::int32_t metered_keys_ = 0;
+  std::int32_t metered_bytes_ = 0;
 };
 
 }  // namespace casty::detail

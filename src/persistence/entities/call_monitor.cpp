@@ -40,13 +40,23 @@ void call_monitor::warn(log_limit& limit, std::string_view text, const std::stri
                {"reason", reason}});
 }
 
-// The log has only the first failure of a call.
+// The log has only the first failure of a call, and one line about old calls.
 void call_monitor::attempt_failed(const call_offer& call, const std::string& reason) const {
   ++meter_->failures;
   const std::string shown = shown_reason(reason);
   if (replace_failure(call, shown).empty()) {
     warn(meter_->log, "a call has failed, and is tried again", call.entity, call.reminder_key,
          shown);
+  }
+  constexpr wall_ms old_call_ms = wall_ms{12} * 3'600'000;  // many services keep keys for a day
+  if (call.deadline == never_due &&
+      whole_ms(system_->shared_wall_time()) - call.began >= old_call_ms &&
+      system_->measures.is_first_report("old call " + prefix_ + meter_->name)) {
+    log_limit none;
+    warn(none,
+         "a call without a time limit has been open for 12 hours; if the service forgets its "
+         "idempotency key, a retry applies it again; pass a time limit to ctx.call",
+         call.entity, call.reminder_key, shown);
   }
 }
 

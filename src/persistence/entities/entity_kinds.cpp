@@ -6,6 +6,7 @@
 #include "casty/core/behaviors.hpp"
 #include "casty/runtime/context.hpp"
 #include "persistence/entities/snapshot_cache.hpp"
+#include "persistence/entities/stored_names.hpp"
 #include "persistence/messages/entity_waker.hpp"
 #include "runtime/services/measures.hpp"
 #include "runtime/system/own_actors.hpp"
@@ -46,6 +47,13 @@ entity_kind make_kind(const kind_settings& settings) {
   }
   kind.lacks_default_snapshots = !settings.snapshots && !kind.cache;
   kind.meter->type = settings.type;
+  kind.has_replay_version = settings.versions.replay.has_value();
+  // The name for a hosted type is that of its part 0, so drop_type.sql of each release deletes it.
+  const bool is_hosted = settings.versions.is_hosted;
+  kind.names = std::make_shared<stored_names>(
+      std::string(names_prefix) +
+          (is_hosted ? settings.system + '/' + settings.type + ":0" : settings.type),
+      is_hosted ? settings.prefix : settings.type, !is_hosted);
   for (const std::shared_ptr<const performer>& each : kind.code->performers) {
     kind.meter->calls.emplace_back().name = each->name;
   }

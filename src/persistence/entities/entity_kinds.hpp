@@ -23,6 +23,7 @@ struct kind_settings {
   std::optional<snapshot_policy> snapshots = {};
   std::uint32_t commands_per_write = 64;
   handler_versions versions = {};
+  std::string system = {};  // of a hosted type
 };
 
 /// Returns a kind without its runners.

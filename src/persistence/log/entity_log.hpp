@@ -50,6 +50,8 @@ class entity_log {
   [[nodiscard]] const std::string& id() const noexcept { return *id_; }
   /// The stream of a shard may replace it.
   [[nodiscard]] const journal& named_journal() const noexcept { return *named_; }
+  /// The journal that has the events. Calls of it are neither fenced nor measured.
+  [[nodiscard]] const journal& store() const noexcept { return place_->store(*this); }
   [[nodiscard]] std::uint64_t sequence() const noexcept { return sequence_; }
   /// Of the last recovery.
   [[nodiscard]] const log_admission& admitted() const noexcept { return admitted_; }
@@ -172,7 +174,6 @@ class entity_log {
  private:
   enum class phase : std::uint8_t { closed, replaying, ready, writing, in_doubt };
 
-  [[nodiscard]] const journal& store() const noexcept { return place_->store(*this); }
   [[nodiscard]] task<void> choose_place();
   [[nodiscard]] task<bool> open_and_replay(const std::function<task<void>()>& replay,
                                            const replay_demand& is_needed, unsigned& own_outages);

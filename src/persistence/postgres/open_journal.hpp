@@ -12,6 +12,10 @@ namespace casty::postgres {
 /// choice, because programs of an early release may use it.
 [[nodiscard]] journal open_storage(const std::string& conninfo);
 
+/// Whether the server has a physical standby, but its commits wait for none. False if the server
+/// does not reply.
+[[nodiscard]] bool has_only_asynchronous_standbys(const std::string& conninfo);
+
 /// Loads libpq without connecting, so that a node reports its absence before it joins a cluster.
 ///
 /// @throws  `casty::error` with bad_argument.

@@ -74,9 +74,13 @@ bool file_backup::check_step() {
   }
 }
 
+// Until its first opening, the header shows that no log belongs to the backup: see
+// `has_foreign_log`.
 void file_backup::publish() {
   tables_.reset();
+  check_.reset();
   copy_->empty_log();
+  copy_->execute("PRAGMA journal_mode = OFF");
   copy_.reset();
   temporary_.publish();
 }

@@ -23,6 +23,7 @@ class file_journal::opened_store final : public streams::stream_store {
   ~opened_store() override {
     const std::lock_guard lock(source_->mutex_);
     source_->open_types_.erase(type_);
+    source_->has_closed_store_ = true;
   }
 
   void describe(streams::store_id new_id, reply_to<streams::store_description> done) override {
@@ -151,6 +152,26 @@ void file_journal::load_step(std::string_view entity, std::uint64_t previous, st
 streams::journal_contents file_journal::contents() {
   const std::lock_guard lock(mutex_);
   return contents_;
+}
+
+std::optional<stored_value> file_journal::note(const std::string& name) {
+  const std::lock_guard lock(mutex_);
+  const auto& notes = new_notes_.contains(name) ? new_notes_ : writer().store().notes().notes;
+  return notes.contains(name) ? std::optional(notes.at(name)) : std::nullopt;
+}
+
+void file_journal::save_note(const std::string& name, const stored_value& content) {
+  const std::lock_guard lock(mutex_);
+  new_notes_.insert_or_assign(name, content);
+  writer().put(reply_to<journal_status>(ignored), save_note_request{name, content});
+}
+
+// The labels are those from the opening, so they lack what a node of this process has stored since.
+std::optional<std::vector<stored_type>> file_journal::labels_since(const std::string& note) {
+  const std::lock_guard lock(mutex_);
+  const file_notes& opened = writer().store().notes();
+  const bool is_known = opened.has_all_labels && !new_notes_.contains(note) && !has_closed_store_;
+  return is_known ? std::optional(opened.labels) : std::nullopt;
 }
 
 void file_journal::note_plain_entity(std::string_view entity) {

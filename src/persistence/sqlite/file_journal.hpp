@@ -5,8 +5,10 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -39,6 +41,10 @@ class file_journal final : public detail::grouped_journal<store>,
   [[nodiscard]] streams::store_medium medium() const noexcept override { return medium_; }
   [[nodiscard]] std::shared_ptr<streams::stream_store> open(std::string_view type,
                                                             std::uint32_t num_shards) override;
+  [[nodiscard]] std::optional<stored_value> note(const std::string& name) override;
+  void save_note(const std::string& name, const stored_value& content) override;
+  [[nodiscard]] std::optional<std::vector<stored_type>> labels_since(
+      const std::string& note) override;
   /// Like `stream_store::backup`, but the file needs no store.
   void back_up(const std::string& path, streams::store_id new_id, reply_to<journal_status> done);
 
@@ -56,6 +62,8 @@ class file_journal final : public detail::grouped_journal<store>,
   std::mutex mutex_;
   std::set<std::string, std::less<>> open_types_;
   streams::journal_contents contents_;
+  std::map<std::string, stored_value> new_notes_;  // since the file was opened
+  bool has_closed_store_ = false;
   std::atomic<bool> has_plain_events_ = false;  // saves the mutex
 };
 

@@ -1,6 +1,9 @@
 #include "persistence/sqlite/log_mark.hpp"
 
 #include <array>
+#include <filesystem>
+#include <string>
+#include <system_error>
 #include <utility>
 
 #include <sqlite3.h>
@@ -10,6 +13,7 @@ namespace casty::sqlite {
 namespace {
 
 // See https://www.sqlite.org/fileformat2.html#the_database_header.
+constexpr sqlite3_int64 write_version_offset = 18;
 constexpr sqlite3_int64 user_version_offset = 60;
 constexpr std::array<unsigned char, 4> minus_one = {0xFF, 0xFF, 0xFF, 0xFF};
 
@@ -51,6 +55,20 @@ bool log_mark::is_in(const database& file) noexcept {
          opened->pMethods->xRead(opened, found.data(), found.size(), user_version_offset) ==
              SQLITE_OK &&
          found == minus_one;
+}
+
+// SQLite stores the version 2 durably before it creates a log, but reads a log with any version.
+bool log_mark::has_foreign_log(const database& file) {
+  sqlite3_file* const opened = main_file_of(file);
+  unsigned char version = 0;
+  if (opened == nullptr ||
+      opened->pMethods->xRead(opened, &version, 1, write_version_offset) != SQLITE_OK ||
+      version != 1) {
+    return false;
+  }
+  std::error_code failed;
+  const std::uintmax_t bytes = std::filesystem::file_size(file.real_path() + "-wal", failed);
+  return !failed && bytes != 0;
 }
 
 bool log_mark::is_log_lost(database& file) { return file.number("PRAGMA user_version") == -1; }

@@ -29,6 +29,9 @@ class log_mark {
 
   /// Whether the file has the mark, with or without its log.
   [[nodiscard]] static bool is_in(const database& file) noexcept;
+  /// Whether the file is a backup that was never opened, and a log lies beside it. Call it before
+  /// SQLite reads the file.
+  [[nodiscard]] static bool has_foreign_log(const database& file);
   [[nodiscard]] static bool is_log_lost(database& file);
 
  private:

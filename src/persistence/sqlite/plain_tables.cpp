@@ -36,6 +36,12 @@ bool add_column(database& file, const std::string& table, const std::string& col
 }  // namespace
 
 bool check_journal_file(database& file) {
+  if (log_mark::has_foreign_log(file)) {
+    throw failure(errc::bad_argument,
+                  file.path() + ": it is a backup, but the write-ahead log beside it belongs to " +
+                      "the file that it has replaced; move " + file.path() + "-wal away",
+                  true);
+  }
   const bool is_empty = file.number("SELECT count(*) FROM sqlite_schema") == 0;
   const std::int64_t owner = file.number("PRAGMA application_id");
   if (owner != application_id && !(is_empty && owner == 0)) {

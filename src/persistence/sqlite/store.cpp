@@ -54,6 +54,7 @@ store::store(const std::string& path, const sqlite_options& options, const char*
     replace_damaged_file();
   }
   contents_ = contents_of(file_);
+  notes_ = notes_in(file_);
 }
 
 void store::open_file() {

@@ -16,6 +16,7 @@
 #include "persistence/sqlite/database.hpp"
 #include "persistence/sqlite/file_check.hpp"
 #include "persistence/sqlite/file_contents.hpp"
+#include "persistence/sqlite/file_notes.hpp"
 #include "persistence/sqlite/file_purge.hpp"
 #include "persistence/sqlite/log_buffer.hpp"
 #include "persistence/sqlite/log_mark.hpp"
@@ -43,6 +44,10 @@ class store {
   [[nodiscard]] journal_status run(const detail::delete_request& request);
   [[nodiscard]] entity_page run(const detail::list_request& request);
   [[nodiscard]] event_stream_page run(const detail::read_request& request);
+  [[nodiscard]] journal_status run(const save_note_request& request) {
+    write_note(file_, request);
+    return {};
+  }
 
   // The operations of stream stores.
   template <class Request>
@@ -70,6 +75,8 @@ class store {
   /// When the file was opened.
   /// @thread  Any.
   [[nodiscard]] const streams::journal_contents& contents() const noexcept { return contents_; }
+  /// Likewise.
+  [[nodiscard]] const file_notes& notes() const noexcept { return notes_; }
   /// @thread  Any.
   [[nodiscard]] std::uint32_t num_shards_of(std::string_view type) const {
     return streams_.num_shards_of(type);
@@ -164,6 +171,7 @@ class store {
   file_check check_;
   file_purge purge_;
   streams::journal_contents contents_;
+  file_notes notes_;
   detail::thread_progress* progress_ = nullptr;
   int checkpoint_at_;  // pages in the log
   bool waits_for_disk_;

@@ -37,6 +37,16 @@ const stream_record& stream_copy::record_at(std::size_t slot, stream_record& buf
   return buffer;
 }
 
+std::vector<stored_type> stream_copy::types() const {
+  std::vector<stored_type> found = types_;
+  for (const auto& [index, record] : large_records_) {
+    for (const stored_value& each : record->values) {
+      found.push_back(each.type);
+    }
+  }
+  return found;
+}
+
 void stream_copy::apply(const stream_change& change) {
   apply_to_state(state_, change);
   if (change.kind == change_kind::truncate) {

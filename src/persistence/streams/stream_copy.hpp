@@ -26,6 +26,8 @@ namespace casty::streams {
 class stream_copy {
  public:
   [[nodiscard]] const copy_state& state() const noexcept { return state_; }
+  /// Of all values that the copy has or had.
+  [[nodiscard]] std::vector<stored_type> types() const;
 
   /// Makes an append or a truncation that `check_changes` has accepted.
   void apply(const stream_change& change);

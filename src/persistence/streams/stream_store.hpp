@@ -2,6 +2,7 @@
 /// `stream_store`: the copies that one node keeps of the streams of one replicated type.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -200,6 +201,16 @@ struct journal_contents {
   /// Some plain entities whose names begin differently, from the time when the file was opened.
   std::vector<std::string> plain_samples = {};
   std::string damage = {};  // if it is not empty, the other fields are incomplete
+
+  /// Null if the journal has no store of this type.
+  [[nodiscard]] const replicated_type* find(std::string_view type) const noexcept {
+    const auto found = std::ranges::find(replicated, type, &replicated_type::name);
+    return found == replicated.end() ? nullptr : &*found;
+  }
+  [[nodiscard]] bool may_have_data_of(std::string_view type) const noexcept {
+    return has_plain_events || !damage.empty() ||
+           (find(type) != nullptr && find(type)->has_entities);
+  }
 };
 
 /// The part of a journal that keeps streams: see `journal_access::streams_of`.
@@ -217,6 +228,18 @@ class stream_source {
   ///          store of a file is in use.
   [[nodiscard]] virtual std::shared_ptr<stream_store> open(std::string_view type,
                                                            std::uint32_t num_shards) = 0;
+
+  // A note is a fact about a type that belongs to this node's file, and is not replicated. These
+  // functions do not wait for the disk. A journal in memory keeps no notes.
+
+  [[nodiscard]] virtual std::optional<stored_value> note(const std::string& /*name*/) { return {}; }
+  /// The note is durable before any later write. If writing fails, it is lost.
+  virtual void save_note(const std::string& /*name*/, const stored_value& /*content*/) {}
+  /// Includes the labels of all values that were stored after a note. Nothing if they are unknown.
+  [[nodiscard]] virtual std::optional<std::vector<stored_type>> labels_since(
+      const std::string& /*note*/) {
+    return {};
+  }
 
   /// Entities that name this journal have their events in streams, which its `read` omits.
   void note_hidden_events() noexcept { hides_events_ = true; }

@@ -148,6 +148,8 @@ inline void add_holder(ask_state* block) noexcept {
   __atomic_fetch_add(&block->holders, 1, __ATOMIC_RELAXED);
 }
 void release_holder(ask_state* block) noexcept;
+// For an ask that has ended after its asker has discarded it.
+void log_unseen_failure(const ask_state* block) noexcept;
 // False if the future has expired or was destroyed.
 bool complete_future(ask_state* block) noexcept;
 // True if `complete_future` would return false.

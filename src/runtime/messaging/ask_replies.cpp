@@ -2,6 +2,7 @@
 #include <coroutine>
 #include <exception>
 #include <optional>
+#include <string_view>
 
 #include "core/assert.hpp"
 #include "runtime/messaging/ask.hpp"
@@ -10,6 +11,7 @@
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/fan_out.hpp"
+#include "runtime/messaging/limited_log.hpp"
 #include "runtime/messaging/reply_gate.hpp"
 
 namespace casty::detail {
@@ -58,6 +60,7 @@ namespace {
       block->failure = errc::timeout;
       block->phase = ask_phase::ready;
     } else {
+      log_unseen_failure(block);
       release_holder(block);
     }
     return;
@@ -192,6 +195,24 @@ void reply_to_dead_letters(ask_state* block) noexcept {
   if (has_reply(block) && block->phase != ask_phase::outrun) {
     refuse_reply(block->home, *block->head.operations);
   }
+}
+
+// The loss of a request is logged where it happens, and so is the end of a system.
+void log_unseen_failure(const ask_state* block) noexcept {
+  const errc failure = block->failure;
+  const std::string_view request =
+      static_cast<const reply_operations*>(block->head.operations)->request;
+  if (failure == errc{} || failure == errc::dead_target || failure == errc::system_terminated ||
+      request.empty() || block->phase == ask_phase::outrun) {
+    return;
+  }
+  use_system_of(*block->home, [&](system_services& system) {
+    if (!system.is_terminating) {
+      log_limited(system, system.measures.unseen_failure_log, log_level::info,
+                  "a request has failed, and its sender has discarded the result",
+                  {{"request", request}, {"reason", to_string(failure)}});
+    }
+  });
 }
 
 [[gnu::noinline]] void refuse_reply(worker_inbox* home,

@@ -24,6 +24,8 @@ namespace {
 
 // An overflow is logged again after a pause of this length.
 constexpr duration overflow_rest = duration::seconds(10);
+constexpr std::string_view overflow_text =
+    "a mailbox is full, its receiver is too slow: further messages become dead letters";
 
 // The reply to a blocked sender whose message was accepted. It is an error code without a value,
 // because a value for a sender that no longer waits would become a dead letter.
@@ -165,23 +167,47 @@ void free_bound(cell* actor) noexcept {
   }
 }
 
+// For the policies that drop messages. Their mailboxes have no counter that could keep the time.
+static void log_dropping_mailbox(system_services& system, const actor_handle& actor) noexcept try {
+  constexpr std::size_t remembered_max = 1024;
+  const std::int64_t now = system.now().count();
+  const std::int64_t rested_since = now - overflow_rest.count();
+  const bool is_new = system.measures.dropping_mailboxes.change([&](auto& last_drops) {
+    const auto known = last_drops.find({actor.actor, actor.generation});
+    if (known != last_drops.end()) {
+      return std::exchange(known->second, now) < rested_since;
+    }
+    std::erase_if(last_drops, [&](const auto& each) { return each.second < rested_since; });
+    return last_drops.size() < remembered_max &&
+           last_drops.try_emplace({actor.actor, actor.generation}, now).second;
+  });
+  if (is_new) {
+    system.log.write(log_level::warning, overflow_text, {}, path_text_of(actor));
+  } else {
+    leave_out(system, log_level::warning, overflow_text);
+  }
+} catch (const std::bad_alloc&) {
+  return;  // the counts of dead letters still show the loss
+}
+
 // Logs a slow receiver once, until its mailbox has not overflowed for a while. The time is set
 // before the line is written, because the line may be sent to the same receiver.
 static void log_overflow(system_services& system, const actor_handle& actor) noexcept {
   const std::uint32_t number = counter_number_of(actor.actor);
   if (number == 0) {
+    if (load(actor.actor->permits) == drops_in_transit && system.log.writes(log_level::warning)) {
+      log_dropping_mailbox(system, actor);
+    }
     return;
   }
   permit_counter& word = counter_at(number);
   const std::int64_t now = system.now().count();
-  constexpr std::string_view text =
-      "a mailbox is full, its receiver is too slow: further messages become dead letters";
   if (now < word.logs_again_at.exchange(now + overflow_rest.count(), std::memory_order_relaxed)) {
-    leave_out(system, log_level::warning, text);
+    leave_out(system, log_level::warning, overflow_text);
     return;
   }
   try {
-    system.log.write(log_level::warning, text,
+    system.log.write(log_level::warning, overflow_text,
                      {{"capacity", word.capacity.load(std::memory_order_relaxed)}},
                      any_ref(actor).path());
   } catch (const std::bad_alloc&) {  // no memory for its path: the next message tries again
@@ -241,8 +267,10 @@ static bool acquire_in_class(worker& worker, cell* actor, envelope* message,
   } else if (bound.class_of(IsUrgent).waiting < bound.capacity) {
     ++bound.class_of(IsUrgent).waiting;
   } else if (bound.overflow == overflow::drop_new) {
+    log_overflow(worker.system, handle_of(actor));
     return false;
   } else {
+    log_overflow(worker.system, handle_of(actor));
     CASTY_ASSERT(bound.overflow == overflow::drop_oldest, "each overflow policy has a branch");
     envelope_queue& queue = IsUrgent ? front_of(actor).urgent : actor->mail;
     displaced =
@@ -400,6 +428,20 @@ ask_state* block_until_permit(envelope* message, void* callback,
   post(make_system_message<blocked_send>(system_message::blocked_send,
                                          {message->actor, message->generation, 0}, message, block));
   return block;
+}
+
+// The cell of an actor that has ended may belong to another system, so the sender's one comes
+// first.
+errc refusal_of_stopped(const actor_handle& to) noexcept {
+  if (load(to.actor->generation) == to.generation) {
+    return errc{};
+  }
+  bool is_reported = false;
+  const worker* const sender = worker::current();
+  use_system_of(
+      sender != nullptr ? *sender->inbox : *home_of(to.actor),
+      [&](system_services& system) { is_reported = system.safe.reports_stopped_receiver.is_on(); });
+  return is_reported ? errc::dead_target : errc{};
 }
 
 void end_blocked_send(ask_state* offered) noexcept { release_asker(offered); }

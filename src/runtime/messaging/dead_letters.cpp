@@ -52,8 +52,8 @@ actor_key sender_of(const envelope* message) noexcept {
   return actor_key_of(handle_of(running));
 }
 
-// Other lines report failed handlers, losses under backpressure and lost nodes. The end of a system
-// is expected, and so are the losses of a mailbox whose policy is to drop messages.
+// Other lines report failed handlers, full mailboxes and lost nodes. The end of a system is
+// expected.
 bool is_logged(dead_letter_reason reason) noexcept {
   switch (reason) {
     case dead_letter_reason::failed:

@@ -225,6 +225,9 @@ bool complete_future(ask_state* block) noexcept {
   end_listener(block, false);
   for (std::uint32_t seen = state_of(block);; seen = state_of(block)) {
     if (seen == expired || seen == left) {
+      if (seen == left) {
+        log_unseen_failure(block);
+      }
       reply_to_dead_letters(block);
       destroy_reply(block);
       return false;

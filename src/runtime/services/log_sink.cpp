@@ -14,6 +14,7 @@
 #include "runtime/services/log_thread.hpp"
 #include "runtime/services/printable_text.hpp"
 #include "runtime/services/system_services.hpp"
+#include "runtime/state/send_watch.hpp"
 
 namespace casty {
 
@@ -157,6 +158,7 @@ void log_sink::write(log_level level, std::string_view text, logger::fields fiel
   }
   try {
     if (hook_) {
+      const send_watch::pause unwatched;
       hook_(log_line{level, system_, path, text, fields});
       return;
     }

@@ -238,6 +238,15 @@ struct system_measures {
   std::atomic<double> traced_share = 0;
 
   locked<std::set<std::string>> empty_receivers;  // the types whose empty id was logged
+
+  /// True for the first caller with this key, who then writes a line that the log has only once.
+  [[nodiscard]] bool is_first_report(std::string key) {
+    return reported.change([&key](auto& keys) { return keys.insert(std::move(key)).second; });
+  }
+  locked<std::set<std::string>> reported;
+  // The mailboxes that have dropped a message lately, with the time of the last one.
+  locked<std::map<std::pair<const void*, std::uint32_t>, std::int64_t>> dropping_mailboxes;
+  log_limit unseen_failure_log;
 };
 
 /// The objects of a list that still exist.

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "casty/config/safe_defaults.hpp"
 #include "casty/config/shared_configuration.hpp"
 #include "casty/runtime/platform.hpp"
 #include "casty/runtime/system.hpp"
@@ -74,6 +75,7 @@ struct system_services {
   alignas(actor_system*) unsigned char facade[sizeof(void*)];
   const std::string name;
   const shared_configuration config;
+  safe_defaults safe;  // each flag is set; constant once the workers run
   casty::platform platform;
   std::shared_ptr<default_platform> owned_platform;  // null if another one was given
   name_table names;

@@ -4,6 +4,8 @@
 #include <cstddef>
 
 #include "core/reject_if.hpp"
+#include "runtime/services/system_services.hpp"
+#include "runtime/state/worker.hpp"
 #include "sharding/storage/offset_check.hpp"
 
 namespace casty::sharding {
@@ -100,6 +102,22 @@ task<bool> read_model::begin(detail::untyped_projection made, part_status status
   co_return true;
 }
 
+// Without replicas and a prefix, the events may belong to any actor of the journal.
+void read_model::note_type(const detail::untyped_projection& running, const stored_value& event) {
+  const wire::type_label& label = event.type.label();
+  if (!seen_types_.insert(&label).second || label.name.starts_with("casty.") ||
+      (!layout_->has_streams() && !layout_->name_prefix) || running.on_event.handles(event)) {
+    return;
+  }
+  const std::string key = "skipped " + layout_->type + ' ' + name() + ' ' + std::string(label.name);
+  if (detail::worker::current()->system.measures.is_first_report(key)) {
+    log_.info(
+        "a projection skips an event of its type; if it should, add the event to its protocol, "
+        "with behaviors::ignore",
+        {{"type", layout_->type}, {"projection", name()}, {"event", label.name}});
+  }
+}
+
 // Without `on_page`, the results of each event are durable when its handler ends.
 task<bool> read_model::take_page(const event_stream_page& page, permission_check check) {
   detail::untyped_projection running = std::exchange(handlers_, {});
@@ -118,8 +136,9 @@ task<bool> read_model::take_page(const event_stream_page& page, permission_check
       if (event.entity == marker_entity) {
         reached.marker = event.sequence;
       } else if (layout_->is_in_part(event.entity, part_)) {
+        note_type(running, event.event);
         auto handling = losses_.watch(log_, event.entity, event.event.type,
-                                      [&] { return running.on_event(event); });
+                                      [&] { return running.on_event.dispatch(event); });
         if (detail::task_access::has_frame(handling)) {
           co_await handling;
         }
@@ -159,7 +178,7 @@ task<void> read_model::take_gaps(const std::vector<event_gap>& gaps) {
   for (const event_gap& each : gaps) {
     report.entity = each.entity;
     report.sequence = each.last;
-    auto handling = running.on_event(report);
+    auto handling = running.on_event.dispatch(report);
     if (detail::task_access::has_frame(handling)) {
       co_await handling;
     }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,7 +30,7 @@ class read_model {
 
   [[nodiscard]] const std::string& name() const noexcept { return definition_.name; }
   [[nodiscard]] const handled_events& handled() const noexcept { return handled_; }
-  [[nodiscard]] bool has_handlers() const noexcept { return static_cast<bool>(handlers_.on_event); }
+  [[nodiscard]] bool has_handlers() const noexcept { return handlers_.on_event.handles != nullptr; }
   [[nodiscard]] duration every() const noexcept { return handlers_.every; }
   [[nodiscard]] std::size_t page_size() const noexcept { return size_.count(); }
   /// Names the event whose handler has thrown last; empty if another function has.
@@ -60,6 +61,8 @@ class read_model {
                                                  const part_status& status) const;
   [[nodiscard]] task<void> reset(const detail::untyped_projection& made,
                                  std::uint32_t former_parts) const;
+  /// Logs a type of event that the handlers skip.
+  void note_type(const detail::untyped_projection& running, const stored_value& event);
 
   logger log_;
   detail::lost_fields_log losses_;
@@ -71,6 +74,7 @@ class read_model {
   detail::page_size size_;
   bool has_progress_ = false;
   std::string failed_event_;
+  std::set<const wire::type_label*> seen_types_;
 };
 
 }  // namespace casty::sharding

@@ -10,6 +10,7 @@
 
 #include <doctest/doctest.h>
 
+#include "persistence/postgres/open_journal.hpp"
 #include "support/postgres_journals.hpp"
 
 namespace {
@@ -53,6 +54,19 @@ TEST_CASE("persistence/postgres/session: it writes to the primary, and reads fro
 
   servers.primary.stop();
   CHECK(has(journal.load("a", 0).status.detail, "the server is a standby"));
+}
+
+TEST_CASE("persistence/postgres/open_journal: it finds a standby that commits do not wait for") {
+  using casty::postgres::has_only_asynchronous_standbys;
+  server_pair servers;
+  servers.admin.await_true("count(*) = 1 FROM pg_stat_replication");
+  CHECK(has_only_asynchronous_standbys(servers.primary.conninfo()));
+
+  servers.replicate_synchronously();
+  CHECK_FALSE(has_only_asynchronous_standbys(servers.primary.conninfo()));
+
+  const support::postgres_server alone;
+  CHECK_FALSE(has_only_asynchronous_standbys(alone.conninfo()));
 }
 
 TEST_CASE("persistence/postgres/session: a promotion under load loses no acknowledged event") {

@@ -21,8 +21,8 @@ namespace states_model_test {
 using namespace std::chrono_literals;
 namespace behaviors = casty::behaviors;
 
-enum class Kind : std::uint8_t { timer, pipe, watch, child };
-enum class Form : std::uint8_t {
+enum class work_kind : std::uint8_t { timer, pipe, watch, child };
+enum class layer_form : std::uint8_t {
   plain,
   setup,
   supervised,
@@ -39,7 +39,7 @@ struct Done {
 };
 struct Start {};
 struct Go {
-  Form next;
+  layer_form next;
   bool starts_work;
 };
 struct Cancel {
@@ -55,7 +55,7 @@ using Context = casty::actor_context<Subject>;
 using Behavior = casty::behavior<Subject>;
 
 struct Work {
-  Kind kind = Kind::timer;
+  work_kind kind = work_kind::timer;
   int state = 0;               // its owner; 0: none
   bool is_supervised = false;  // a strategy inside that state has started it
   bool is_wanted = true;       // its message has yet to arrive
@@ -74,7 +74,7 @@ struct Layer {
 
 class Model {
  public:
-  std::size_t add_work(Kind kind) {
+  std::size_t add_work(work_kind kind) {
     const auto owner = std::find_if(layers_.rbegin(), layers_.rend(),
                                     [](const Layer& each) { return each.state != 0; });
     const bool has_owner = owner != layers_.rend();
@@ -110,7 +110,7 @@ class Model {
     is_spawning_ = strategy->is_of_spawn;
     end_layers(strategy.base() - 1);
     for (Work& each : works_) {
-      if ((each.state == 0 || each.is_supervised) && each.kind != Kind::watch) {
+      if ((each.state == 0 || each.is_supervised) && each.kind != work_kind::watch) {
         end(each);
       }
     }
@@ -195,7 +195,7 @@ class Run {
     if (choice < 3 || works == 0) {
       subject.tell(Start{});
     } else if (choice < 5) {
-      subject.tell(Go{static_cast<Form>(below(forms_)), below(2) == 0});
+      subject.tell(Go{static_cast<layer_form>(below(forms_)), below(2) == 0});
     } else if (choice < 8) {
       complete(works - 1 - below(std::min<std::size_t>(works, 6)));
     } else if (choice == 8) {
@@ -228,18 +228,18 @@ class Run {
   }
 
   void start_work(Context& ctx) {
-    const auto kind = static_cast<Kind>(below(4));
+    const auto kind = static_cast<work_kind>(below(4));
     const std::size_t number = model_.add_work(kind);
     const std::string key = std::to_string(number);
     Work& work = model_.works()[number];
     const auto idle = behaviors::receive<Quit>(behaviors::ignore<Quit>);
-    if (kind == Kind::timer) {
+    if (kind == work_kind::timer) {
       ctx.timers().once(key, Done{number}, casty::duration::seconds(1 + below(8)));
-    } else if (kind == Kind::pipe) {
+    } else if (kind == work_kind::pipe) {
       auto asked = ctx.await<int>([&work](const casty::reply_to<int>& done) { work.reply = done; });
       ctx.pipe_to_self(key, std::move(asked).within(1h),
-                       [number](casty::result<int> /*reply*/) { return Done{number}; });
-    } else if (kind == Kind::watch) {
+                       [number](const casty::result<int>& /*reply*/) { return Done{number}; });
+    } else if (kind == work_kind::watch) {
       work.watched = system_.spawn(idle);
     } else {
       work.watched =
@@ -276,7 +276,7 @@ class Run {
     work.is_wanted = false;
     if (work.watched) {
       ctx.unwatch(*work.watched);
-    } else if (work.kind == Kind::pipe) {
+    } else if (work.kind == work_kind::pipe) {
       ctx.cancel_pipe(std::to_string(number));
     } else {
       ctx.timers().cancel(std::to_string(number));
@@ -297,11 +297,11 @@ class Run {
         },
         [this](Context& ctx, Start /*m*/) { start_work(ctx); },
         [this](Context& ctx, const Go& m) {
-          model_.leave(m.next >= Form::state);
+          model_.leave(m.next >= layer_form::state);
           if (m.starts_work) {
             start_work(ctx);
           }
-          return m.next == Form::plain ? handlers<1 - Instance>() : make(m.next);
+          return m.next == layer_form::plain ? handlers<1 - Instance>() : make(m.next);
         },
         [this](Context& ctx, Cancel m) { cancel(ctx, m.work); },
         [this](Fail /*m*/) {
@@ -337,20 +337,20 @@ class Run {
     return behaviors::supervise(noted, casty::one_for_one_strategy{.max_restarts = UINT32_MAX});
   }
 
-  Behavior make(Form form) {
+  Behavior make(layer_form form) {
     switch (form) {
-      case Form::plain:
-      case Form::setup:
+      case layer_form::plain:
+      case layer_form::setup:
         return in_setup();
-      case Form::supervised:
+      case layer_form::supervised:
         return in_strategy(in_setup());
-      case Form::state:
+      case layer_form::state:
         return in_state(in_setup());
-      case Form::nested_states:
+      case layer_form::nested_states:
         return in_state(in_state(in_setup()));
-      case Form::supervised_state:
+      case layer_form::supervised_state:
         return in_strategy(in_state(in_setup()));
-      case Form::state_around_strategy:
+      case layer_form::state_around_strategy:
         break;
     }
     return in_state(in_strategy(in_setup()));
@@ -373,6 +373,7 @@ class Run {
 namespace {
 
 void play_seeds(unsigned forms) {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no test changes this variable
   const char* const count = std::getenv("CASTY_SEEDS");
   const std::uint64_t seeds = count == nullptr ? 200 : std::strtoull(count, nullptr, 10);
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {

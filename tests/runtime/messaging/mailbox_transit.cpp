@@ -52,7 +52,7 @@ struct Paused {
   // future of casty would run the local worker meanwhile.
   void await_timekeeper() {
     const auto is_done = std::make_shared<std::promise<void>>();
-    std::future<void> done = is_done->get_future();
+    const std::future<void> done = is_done->get_future();
     const auto last = behaviors::receive<int>([is_done](int /*m*/) { is_done->set_value(); });
     system.schedule("last", system.spawn(last), 0, 1ms);
     done.wait();

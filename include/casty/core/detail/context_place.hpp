@@ -40,7 +40,7 @@ template <class Protocol>
   // Written only once, because actors of other workers may share the cache line.
   void* const place = detail::context_place(actor);
   cell* known = nullptr;
-  __builtin_memcpy(&known, place, sizeof(cell*));
+  __builtin_memcpy(static_cast<void*>(&known), place, sizeof(cell*));
   if (known != actor) [[unlikely]] {
     ::new (place) actor_context<Protocol>(actor);
   }

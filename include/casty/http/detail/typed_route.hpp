@@ -3,7 +3,10 @@
 /// of its reply. The rest is compiled once.
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -76,7 +79,38 @@ struct http_route {
   sender ask_plainly;  // may be null
   bool is_read = false;
   http_watch watch = nullptr;  // only for a read that the protocol lists as `watched`
+  /// Only for a write that begins with its `reply_to`. Returns the position of the first field
+  /// whose default is zero or empty, or the number of fields.
+  std::size_t (*first_zero_field)() = nullptr;
 };
+
+[[nodiscard]] inline byte_view only_ignored_reply() noexcept {
+  static constexpr std::array<std::byte, 2> bytes = {std::byte{1}, std::byte{0}};
+  return bytes;
+}
+
+template <class Message>
+[[nodiscard]] std::size_t first_zero_field_of() {
+  wire::input_archive from;
+  from.begin(detail::only_ignored_reply(), wire::missing_fields::defaulted);
+  const Message blank = wire::detail::maker<Message>::make(from);
+  std::size_t position = 0;
+  bool is_found = false;
+  wire::for_each_member(blank, [&]<class Field>(const Field& field) {
+    if constexpr (std::is_arithmetic_v<Field> || std::is_enum_v<Field>) {
+      is_found = is_found || std::equal_to<Field>()(field, Field{});
+    } else if constexpr (requires { field.empty() && true; }) {
+      is_found = is_found || field.empty();
+    }
+    position += is_found ? 0 : 1;
+  });
+  return position;
+}
+
+template <class Fields>
+inline constexpr bool begins_with_reply = false;
+template <class Reply, class Second, class... Others>
+inline constexpr bool begins_with_reply<meta::type_list<reply_to<Reply>, Second, Others...>> = true;
 
 template <class Field>
 struct exposed_part {
@@ -141,6 +175,9 @@ class typed_route {
     if constexpr (declared_read_only<Message>) {
       made.is_read = true;
       made.watch = detail::watch_of<Protocol, Message>();
+    } else if constexpr (begins_with_reply<wire::members<Message>> &&
+                         wire::detail::required_fields_of<Message> <= 1) {
+      made.first_zero_field = &first_zero_field_of<Message>;
     }
     return made;
   }

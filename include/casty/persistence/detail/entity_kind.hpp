@@ -22,6 +22,7 @@
 namespace casty::detail {
 
 class performer;
+class stored_names;
 struct hosted_meter;
 
 /// The arguments of `behaviors::entity`. A derived struct has those with the user's types.
@@ -61,6 +62,8 @@ struct entity_kind {
   bool lacks_replay_version = false;
   std::shared_ptr<hosted_meter> meter = {};
   std::vector<actor_handle> runners = {};  // one for each performer
+  bool has_replay_version = false;
+  std::shared_ptr<stored_names> names = {};
 };
 
 struct entity_instance {

@@ -29,6 +29,8 @@ struct recorded_request : request_operations {
   // The name of the request, for the record of its key.
   std::string_view name;
   bool (*is_titled)(std::string_view name);
+  /// Encodes the request with its `entity_ref`s, but without other refs. Null if it has none.
+  void (*encode_with_entities)(wire::byte_buffer& to, const void* request);
 };
 
 /// The request that an actor handles, while this object exists.

@@ -47,7 +47,14 @@ struct message_transfer {
   static void deliver(const casty::detail::actor_handle& to, unsigned position, byte_view bytes,
                       message_source& source, const field_plan* plan);
   static void write(message_writer& to, const void* message);
+  static void rewrite(message_writer& to, byte_view bytes, ref_resolver& refs);
 };
+
+template <class Message>
+void message_transfer<Message>::rewrite(message_writer& to, byte_view bytes, ref_resolver& refs) {
+  const Message message = wire::decode_message<Message>(bytes, refs, missing_fields::defaulted);
+  write(to, __builtin_addressof(message));
+}
 
 template <class Message>
 void message_transfer<Message>::write(message_writer& to, const void* message) {
@@ -83,7 +90,8 @@ inline constexpr message_descriptor message_descriptor_of{label_name_of<Message>
                                                           &message_transfer<Message>::deliver,
                                                           &message_transfer<Message>::write,
                                                           is_exact<Message>,
-                                                          spelling_of<Message>};
+                                                          spelling_of<Message>,
+                                                          &message_transfer<Message>::rewrite};
 
 // A proxy is a local actor that forwards its messages to an actor on another node. It has the same
 // handler for all messages.

@@ -152,6 +152,8 @@ struct message_descriptor {
   void (*write)(message_writer& to, const void* message);
   bool is_exact;
   detail::spelling spelled = {};
+  /// Decodes a message whose missing fields get their defaults, and writes it again.
+  void (*rewrite)(message_writer& to, byte_view bytes, ref_resolver& refs) = nullptr;
 };
 
 /// The result of sending a message to another node.
@@ -172,6 +174,8 @@ class remote_actor {
   ///          failed.
   [[nodiscard]] virtual send_result send(byte_view message) = 0;
   virtual void when_writable(reply_to<bool> waiter) = 0;
+  /// For the type of the last `begin`. Null unless the other node is known to lack some fields.
+  [[nodiscard]] virtual const field_plan* lossy_plan() const noexcept { return nullptr; }
 };
 
 /// The code of the current exception; `no_reply` if it is not a `casty::error`.

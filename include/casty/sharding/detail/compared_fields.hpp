@@ -8,6 +8,7 @@
 #pragma once
 
 #include <optional>
+#include <string_view>
 #include <tuple>
 #include <type_traits>
 #include <variant>
@@ -26,16 +27,16 @@ inline constexpr bool has_only_refs<std::optional<Part>> = has_only_refs<std::re
 template <wire::detail::counted List>
 inline constexpr bool has_only_refs<List> = has_only_refs<typename List::value_type>;
 
-template <class Type>
+template <bool WithEntities = false, class Type>
 void encode_without_refs(wire::byte_buffer& to, const Type& value);
 
-template <class Range>
+template <bool WithEntities, class Range>
 void encode_elements_without_refs(wire::byte_buffer& to, const Range& range) {
   to.append_varint(std::size(range));
   if constexpr (requires { typename Range::hasher; }) {
     std::vector<wire::detail::sorted_tables::element> elements;
     for (const auto& each : range) {
-      detail::encode_without_refs(elements.emplace_back().order, each);
+      detail::encode_without_refs<WithEntities>(elements.emplace_back().order, each);
     }
     wire::detail::sorted_tables().sort(elements);
     for (const auto& each : elements) {
@@ -43,19 +44,23 @@ void encode_elements_without_refs(wire::byte_buffer& to, const Range& range) {
     }
   } else {
     for (const auto& each : range) {
-      detail::encode_without_refs(to, each);
+      detail::encode_without_refs<WithEntities>(to, each);
     }
   }
 }
 
 /// Whether it writes any bytes depends only on the type.
-template <class Type>
+///
+/// @tparam WithEntities  Keeps the type and the id of each `entity_ref`, which all processes share.
+template <bool WithEntities, class Type>
 void encode_without_refs(wire::byte_buffer& to, const Type& value) {
   using shape = wire::detail::shape<Type>;
   [[maybe_unused]] const auto encode = [&to](const auto&... parts) {
-    (detail::encode_without_refs(to, parts), ...);
+    (detail::encode_without_refs<WithEntities>(to, parts), ...);
   };
-  if constexpr (has_only_refs<Type>) {
+  if constexpr (WithEntities && shape::keyword == "entity") {
+    shape::append_identity(to, value);
+  } else if constexpr (WithEntities ? wire::detail::is_address<Type> : has_only_refs<Type>) {
     return;
   } else if constexpr (wire::serializable<Type>) {
     wire::encode_stored(to, value);
@@ -75,9 +80,24 @@ void encode_without_refs(wire::byte_buffer& to, const Type& value) {
   } else if constexpr (shape::keyword == "tuple") {
     std::apply(encode, value);
   } else if constexpr (wire::detail::counted<Type> || shape::keyword == "array") {
-    detail::encode_elements_without_refs(to, value);
+    detail::encode_elements_without_refs<WithEntities>(to, value);
   } else if constexpr (wire::derived_layout<Type>) {
     wire::for_each_member(value, encode);
+  }
+}
+
+using entity_ref_encoder = void (*)(wire::byte_buffer& to, const void* request);
+
+/// Null if the request has no `entity_ref`.
+template <class Message>
+[[nodiscard]] consteval entity_ref_encoder entity_ref_encoder_of() {
+  if constexpr (wire::description_of<Message>.find("entity<") == std::string_view::npos) {
+    return nullptr;
+  } else {
+    return [](wire::byte_buffer& to, const void* request) {
+      const wire::detail::sorted_tables sorted;
+      detail::encode_without_refs<true>(to, *static_cast<const Message*>(request));
+    };
   }
 }
 

@@ -61,6 +61,7 @@ struct delivery_writer {
 
   template <class Message, class... Fields>
   [[nodiscard]] static stored_message store(Fields&&... fields) {
+    detail::note_stored<Message>();
     if constexpr (std::is_same_v<meta::type_list<Message>,
                                  meta::type_list<std::remove_cvref_t<Fields>...>>) {
       return detail::store_message(fields...);

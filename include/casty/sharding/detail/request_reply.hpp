@@ -9,6 +9,7 @@
 #include "casty/core/request.hpp"
 #include "casty/meta/copyable.hpp"
 #include "casty/persistence/detail/request_records.hpp"
+#include "casty/sharding/detail/compared_fields.hpp"
 #include "casty/wire/codec.hpp"
 #include "casty/wire/detail/reply_member.hpp"
 
@@ -60,9 +61,13 @@ struct request_reply {
     reply_access::fail(reply_to_in(request), failure);
   }
 
-  static constexpr recorded_request operations{
-      {&operations_of<Message>, &fail},    &ask_of, &reply_in, &reply,
-      wire::detail::label_name_of<Message>, &wire::is_titled<Message>};
+  static constexpr recorded_request operations{{&operations_of<Message>, &fail},
+                                               &ask_of,
+                                               &reply_in,
+                                               &reply,
+                                               wire::detail::label_name_of<Message>,
+                                               &wire::is_titled<Message>,
+                                               entity_ref_encoder_of<Message>()};
 };
 
 }  // namespace casty::detail

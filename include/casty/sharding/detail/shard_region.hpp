@@ -87,6 +87,12 @@ struct shape<entity_ref<Protocol>> {
   static constexpr std::string_view keyword = "entity";
   using protocol = Protocol;
   using parts = meta::type_list<>;
+
+  static void append_identity(byte_buffer& to, const entity_ref<Protocol>& entity) {
+    output_archive archive;
+    archive.begin(to);
+    casty::detail::entity_access::write(archive, entity);
+  }
 };
 template <class Protocol>
 inline constexpr bool is_address<entity_ref<Protocol>> = true;

@@ -269,14 +269,35 @@ struct named_value {
   std::uint32_t version = 0;
   const type_names* names = nullptr;
   const type_label* label = nullptr;
-  bytes_upcaster upcast = nullptr;  // null without an upcaster
+  bytes_upcaster upcast = nullptr;     // null without an upcaster
+  const named_value* older = nullptr;  // the argument of the upcaster
+  std::uint32_t names_revision = 0;
 };
+
+template <class Type>
+inline constexpr std::uint32_t names_revision_of = 0;
+template <class Type>
+  requires requires { schema<Type>::names_revision; }
+inline constexpr std::uint32_t names_revision_of<Type> = schema<Type>::names_revision;
+
+template <class Type>
+constexpr const named_value* older_named() noexcept;
 
 template <class Type>
 inline constexpr named_value as_named = {};
 template <sendable Type>
 inline constexpr named_value as_named<Type> = {&wire::is_titled<Type>, version_of<Type>,
                                                &names_of<Type>::value, &label_of<Type>,
-                                               upcaster_of<Type>};
+                                               upcaster_of<Type>,      detail::older_named<Type>(),
+                                               names_revision_of<Type>};
+
+template <class Type>
+constexpr const named_value* older_named() noexcept {
+  if constexpr (upcasted<Type> && serializable<Type>) {
+    return &as_named<older_of<Type>>;
+  } else {
+    return nullptr;
+  }
+}
 
 }  // namespace casty::wire::detail

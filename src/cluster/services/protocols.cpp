@@ -1,0 +1,88 @@
+#include "cluster/services/protocols.hpp"
+
+#include <dlfcn.h>
+
+#include <algorithm>
+#include <map>
+#include <mutex>
+#include <set>
+
+#include "casty/cluster/system.hpp"
+#include "core/fork_locks.hpp"
+
+// Before glibc 2.34 they are in libdl, which each program with plugins has.
+#pragma weak dladdr
+#pragma weak dlerror
+#pragma weak dlopen
+
+namespace casty {
+
+namespace {
+
+struct protocol_table {
+  std::mutex mutex;
+  std::map<const void*, const wire::protocol_descriptor*> by_key;
+  std::set<const void*> with_local_services;
+};
+
+// Files describe their protocols before `main`, in any order. Nodes may outlive static objects.
+protocol_table& protocols() {
+  static auto* const table = new protocol_table;
+  return *table;
+}
+
+[[gnu::constructor]] void hold_protocols_during_fork() {
+  detail::hold_during_fork(protocols().mutex);
+}
+
+// The table outlives `dlclose`, and the actors of other binaries use its descriptors, too.
+void keep_loaded(const void* address) noexcept {
+  Dl_info binary = {};
+  if (&::dladdr != nullptr && &::dlopen != nullptr && ::dladdr(address, &binary) != 0 &&
+      ::dlopen(binary.dli_fname, RTLD_LAZY | RTLD_NOLOAD | RTLD_NODELETE) == nullptr) {
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): glibc keeps this error for each thread
+    (void)::dlerror();  // the address is in the executable
+  }
+}
+
+}  // namespace
+
+const wire::protocol_descriptor* detail::description_of(const void* protocol) {
+  protocol_table& table = protocols();
+  const std::lock_guard lock(table.mutex);
+  const auto found = table.by_key.find(protocol);
+  return found == table.by_key.end() ? nullptr : found->second;
+}
+
+void detail::keep_services_local(const void* protocol) {
+  protocol_table& table = protocols();
+  const std::lock_guard lock(table.mutex);
+  table.with_local_services.insert(protocol);
+}
+
+bool detail::has_local_services(const void* protocol) {
+  protocol_table& table = protocols();
+  const std::lock_guard lock(table.mutex);
+  return table.with_local_services.contains(protocol);
+}
+
+cluster::known_protocol cluster::find_protocol(std::string_view name) {
+  protocol_table& table = protocols();
+  const std::lock_guard lock(table.mutex);
+  const auto found = std::ranges::find_if(
+      table.by_key, [&](const auto& each) { return each.second->name == name; });
+  return found == table.by_key.end() ? known_protocol()
+                                     : known_protocol{found->first, found->second};
+}
+
+void detail::describe_protocol(const wire::protocol_descriptor& descriptor) {
+  const void* const protocol = identify(*descriptor.type);
+  protocol_table& table = protocols();
+  std::unique_lock lock(table.mutex);
+  if (table.by_key.try_emplace(protocol, &descriptor).second) {
+    lock.unlock();  // another thread may hold the lock of the loader, and describe a protocol
+    keep_loaded(&descriptor);
+  }
+}
+
+}  // namespace casty
