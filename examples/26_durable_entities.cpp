@@ -25,7 +25,8 @@ casty::cluster_options options_of(std::uint16_t port, const std::string& databas
           .seed_nodes = {host + ":25520"},
           .required_quorum = 1,
           .log = casty::log_level::error,
-          .storage = database};
+          .storage = database,
+          .edition = 2027};
 }
 
 int main(int count, char** words) {

@@ -34,7 +34,8 @@ casty::cluster_options options_of(pid_t run, std::size_t number) {
           .seed_nodes = {host + ":25520", host + ":25521", host + ":25522"},
           .required_quorum = 3,
           .log = casty::log_level::error,
-          .storage = "memory"};
+          .storage = "memory",
+          .edition = 2027};
 }
 
 // Node 0 makes the deposits, and kills `victim`.

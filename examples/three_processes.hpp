@@ -30,7 +30,8 @@ inline int run_node(pid_t run, std::size_t number, const other_role& role) {
          .seed_nodes = {host + ":25520", host + ":25521", host + ":25522"},
          .required_quorum = 3,
          .log = casty::log_level::error,
-         .storage = "memory"});
+         .storage = "memory",
+         .edition = 2027});
     role(node);
     if (number != 0) {
       (void)node.run_until_signal();

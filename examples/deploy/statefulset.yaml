@@ -70,7 +70,6 @@ spec:
               secret_file = "/etc/ledger/secret"
               version = "${VERSION:?build the image with --build-arg VERSION=1.0.0}"
               data_dir = "/var/lib/ledger/cluster"
-              waits_for_started = true  # no account begins empty because a volume is slow
 
               [observe]
               host = "$any"

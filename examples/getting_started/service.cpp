@@ -10,11 +10,12 @@
 constexpr casty::entity_type<Room> rooms("rooms");
 
 int main() try {
-  casty::clustered_actor_system node({.name = "museum", .storage = "sqlite:service.db"});
+  casty::clustered_actor_system node(
+      {.name = "museum", .storage = "sqlite:service.db", .edition = 2027});
   node.host(rooms, room(), {.replay_version = "1"});
 
   casty::http_gateway api(node, {.port = 8080});
-  api.expose<Admit>(rooms, {.applies_defaults = true});
+  api.expose<Admit>(rooms);
 
   std::cout << "the service has started\n" << std::flush;
   return node.run_until_signal() ? 0 : 1;

@@ -72,14 +72,15 @@ void demonstrate(casty::clustered_actor_system& node, pid_t other_process) {
 }
 
 // part: a service
-int serve(const casty::cluster_options& options, const Bank& bank, const casty::http_options& web) {
+int serve(casty::cluster_options options, const Bank& bank, const casty::http_options& web) {
+  options.edition = 2027;  // turns on all safe defaults
   casty::clustered_actor_system node(options);
   open_shop(node, bank);
   casty::http_gateway api(node, web);
   api.expose<Place, Pay, GetStatus, GetDetails>(  // but not Settle
-      orders, {.applies_defaults = true, .statuses = {{"not_found", 404}, {"bad_price", 422}}});
-  api.expose<TopUp>(wallets, {.requires_key = true, .applies_defaults = true});
-  api.expose<GetBalance>(wallets, {.applies_defaults = true});
+      orders, {.statuses = {{"not_found", 404}, {"bad_price", 422}}});
+  api.expose<TopUp>(wallets, {.requires_key = true});
+  api.expose<GetBalance>(wallets);
   std::cout << node.address() << "\nhttp://" << web.host << ':' << api.port() << '\n' << std::flush;
   return node.run_until_signal() ? 0 : 1;
 }

@@ -70,10 +70,3 @@ inline constexpr casty::entity_type<List> lists("lists");
 // end of part
 
 }  // namespace shop
-
-// part: an enum without numbers
-template <>
-struct casty::schema<shop::Means> {
-  static constexpr bool names_only = true;
-};
-// end of part

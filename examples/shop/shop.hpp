@@ -67,8 +67,7 @@ inline casty::entity_behavior<Order> order(const Bank& bank) {
           [](context& ctx, const unanswered<ChargeCard>& m) { ctx.call(CancelCharge{m.key}); },
           [](context& ctx, const answered<CancelCharge>&) { finish(ctx, Status::declined); },
           [](const OrderState& s, const GetStatus&) { return s.status; }),
-      casty::perform<ChargeCard>(bank, {.timeout = 5s, .abandoned_max = 64}),
-      casty::perform<CancelCharge>(bank, {.abandoned_max = 64}));
+      casty::perform<ChargeCard>(bank, {.timeout = 5s}), casty::perform<CancelCharge>(bank));
 }
 // end of part
 

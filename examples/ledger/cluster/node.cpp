@@ -93,7 +93,9 @@ struct reader_changed {};
 // No account begins empty because the file of another node opens late. `set_ready` ends that wait.
 casty::cluster_options settings_in(const node_options& options) {
   casty::cluster_options settings = casty::cluster_options_of(casty::load_config(options.config));
-  settings.waits_for_started = true;
+  settings.waits_for_started = true;  // whatever the file says
+  settings.edition = 2027;
+  settings.safe_defaults.refuses_doubtful_config = false;  // files of earlier ledgers stay valid
   return settings;
 }
 

@@ -29,7 +29,7 @@ casty::cluster_options reading_node_options(unsigned number, unsigned nodes) {
                                  .port = loopback_port(number),
                                  .workers = 1,
                                  .log = casty::log_level::error,
-                                 .waits_for_started = true};
+                                 .edition = 2027};
   for (unsigned each = 1; each <= nodes; ++each) {
     options.seed_nodes.push_back(loopback_address(each));
   }
