@@ -79,10 +79,11 @@ def is_public(source):
     )
 
 
-def helpers_of(sources):
-    """The lists of support sources that define what these tests include."""
+def helpers_of(suite, sources):
+    """The list of support sources with the suite's name, and those that define what it includes."""
     groups = lists_in(block_of("foreach name, listed : {", "\n}\n"))
-    seen, needed, waiting = set(), {}, [TESTS / each for each in sources]
+    needed = {f"{suite}_support": groups[suite]} if suite in groups else {}
+    seen, waiting = set(), [TESTS / each for each in sources + groups.get(suite, [])]
     while waiting:
         if (path := waiting.pop()) in seen:
             continue
@@ -120,7 +121,7 @@ class Suite:
         units += joined(name, together, "--isolate") if together else []
         self.objects = [pool.submit(self.compile, each, sources) for each in units]
         self.helpers = []
-        for group, listed in helpers_of(sources).items():
+        for group, listed in helpers_of(name, sources).items():
             if group not in helpers:
                 helpers[group] = pool.submit(compiled, joined(group, listed)[0], "-w")
             self.helpers.append(helpers[group])
