@@ -99,7 +99,7 @@ int main() {
   Table table;
   casty::clustered_actor_system node(
       {.name = "bank", .log = casty::log_level::off, .storage = "memory", .edition = 2027});
-  const auto hosted = node.host(accounts, account(), {.num_shards = 1, .replay_version = "1"});
+  const auto hosted = node.host(accounts, account(), {.num_shards = 1});
   hosted["alice"].tell(Deposit{1000});
   (void)node.ask<Withdraw>(hosted["alice"], 300).get();
 

@@ -35,8 +35,7 @@ inline casty::sharded_ref<Account> host_accounts(casty::clustered_actor_system& 
             ctx.persist(Deposited{m.cents});
             return balance + m.cents;  // sent when the event is stored
           },
-          [](Cents balance, const GetBalance&) { return balance; })),
-      {.replay_version = "1"});  // changes with the event handler
+          [](Cents balance, const GetBalance&) { return balance; })));
 }
 // end of part
 // clang-format on

@@ -1,12 +1,16 @@
 // A service with a long history, and its client. `bench/run aged` starts both.
 //
-//   bench_aged_node host ADDRESS FOLDER VERSION REPLAY_VERSION READ_US IDLE_MS SEED...
+//   bench_aged_node host ADDRESS FOLDER VERSION REPLAY_VERSION READ_US IDLE_MS
+//                   EDITION IN_BACKGROUND WALK_SHARE WEIGHT HAS_FLAG SEED...
 //   bench_aged_node client SEED...
 //
 // REPLAY_VERSION is "-" if it is not set. READ_US is the delay of slow_reads.hpp, and IDLE_MS is
-// `passivate_after`; 0 leaves either out. Each line of the input gets a line of JSON. A host
-// replies with its state, and leaves the cluster at the end of the input. A client has these
-// commands:
+// `passivate_after`; 0 leaves either out, and so it does for EDITION. IN_BACKGROUND and WALK_SHARE
+// are options of the accounts; the latter is "-" for its default. WEIGHT changes their event
+// handler, and HAS_FLAG their state.
+//
+// Each line of the input gets a line of JSON. A host replies with its state, and leaves the cluster
+// at the end of the input. A client has these commands:
 //
 //   batch IDS COUNT EVENTS REMINDS IN_FLIGHT   sends COUNT commands, and sums up their replies
 //   begin IDS RATE SENT                        starts an `open_load` of commands with one event
@@ -51,6 +55,17 @@ struct History : casty::protocol<Append, Renew> {};
 struct Appended {
   std::string note;
 };
+struct Tally {
+  std::int64_t points = 0;
+};
+struct FlaggedTally {
+  std::int64_t points = 0;
+  bool is_closed = false;
+};
+template <>
+struct casty::schema<FlaggedTally> {
+  static constexpr std::string_view name = "Tally";
+};
 
 namespace {
 
@@ -63,20 +78,23 @@ constexpr auto reminder_delay = 24h * 365;  // kept data stays usable for this t
 constexpr auto step_timeout = 5min;
 constexpr auto retry_pause = 20ms;
 
-auto history() {
+// A state that another weight has computed gives a wrong number of events.
+template <class State>
+auto history(std::int64_t weight) {
   using context = casty::entity_context<History, Appended>;
   return casty::behaviors::entity(
-      std::int64_t{0},
-      casty::on_event<Appended>([](std::int64_t& count, const Appended&) { ++count; }),
+      State{}, casty::on_event<Appended>([weight](State& state, const Appended&) {
+        state.points += weight;
+      }),
       casty::on_command<History>(
-          [](context& ctx, std::int64_t count, const Append& m) {
+          [weight](context& ctx, const State& state, const Append& m) {
             for (std::uint32_t event = 0; event < m.events; ++event) {
               ctx.persist(Appended{std::string(event_bytes, 'x')});
             }
             if (m.sets_reminder) {
               ctx.reminders().once("renewal", Renew{}, reminder_delay);
             }
-            return count + m.events;
+            return (state.points / weight) + m.events;
           },
           [](context& ctx, Renew) { ctx.persist(Appended{}); }));
 }
@@ -87,8 +105,9 @@ void print_status(casty::clustered_actor_system& node, std::uint16_t http_port, 
   std::cout << R"({"http_port":)" << http_port << R"(,"is_leader":)" << is_leader
             << R"(,"slow_reads":)" << bench::slow_reads() << R"(,"heap":)"
             << heap.uordblks + heap.hblkhd;
-  for (const std::string name : {"replication_copies_in_sync_min", "shards_without_owner",
-                                 "shard_moves_total", "entities", "entities_scheduled"}) {
+  for (const std::string name :
+       {"replication_copies_in_sync_min", "shards_without_owner", "shard_moves_total", "entities",
+        "entities_scheduled", "walk_shards_left", "walk_entities_total"}) {
     std::cout << ",\"" << name << "\":" << static_cast<std::int64_t>(now.value_of("casty_" + name));
   }
   std::cout << "}\n" << std::flush;
@@ -107,20 +126,27 @@ void host(const std::vector<std::string>& words) {
   if (const std::chrono::milliseconds idle(std::stol(words.at(6))); idle != 0ms) {
     options.passivate_after = idle;
   }
+  options.replays_in_background = words.at(8) == "1";
+  if (words.at(9) != "-") {
+    options.walk_share = std::stod(words.at(9));
+  }
+  const std::int64_t weight = std::stoll(words.at(10));
+  const bool has_flag = words.at(11) == "1";
 
   std::atomic<bool> is_leader = false;
   const std::size_t colon = address.find(':');
   casty::clustered_actor_system node(
       {.host = address.substr(0, colon),
        .port = static_cast<std::uint16_t>(std::stoul(address.substr(colon + 1))),
-       .seed_nodes = {words.begin() + 7, words.end()},
+       .seed_nodes = {words.begin() + 12, words.end()},
        .version = words.at(3),
        .data_dir = words.at(2) + "/cluster",
-       .storage = "sqlite:" + file});
+       .storage = "sqlite:" + file,
+       .edition = static_cast<std::uint32_t>(std::stoul(words.at(7)))});
   (void)node.subscribe_members(
       [&](const casty::leader_changed& event) { is_leader = event.leader.address == address; });
-  node.host(accounts, history(), options);
-  node.host(carts, history(), {.replay_version = "1"});
+  node.host(accounts, has_flag ? history<FlaggedTally>(weight) : history<Tally>(weight), options);
+  node.host(carts, history<Tally>(1), {.replay_version = "1"});
   casty::observer health(node, {.port = 0});
   health.set_ready();
 
@@ -262,7 +288,8 @@ int main(int count, char** arguments) try {
     }
   } else {
     throw std::runtime_error(
-        "arguments: host ADDRESS FOLDER VERSION REPLAY_VERSION READ_US IDLE_MS SEED... | "
+        "arguments: host ADDRESS FOLDER VERSION REPLAY_VERSION READ_US IDLE_MS EDITION "
+        "IN_BACKGROUND WALK_SHARE WEIGHT HAS_FLAG SEED... | "
         "client SEED...");
   }
   return 0;

@@ -6,18 +6,19 @@ See bench/replication/README.md.
 import argparse
 import collections
 import contextlib
+import dataclasses
 import math
 import pathlib
 import re
 import tempfile
 import time
 from collections.abc import Callable, Iterator
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from support.aged_cluster import HOSTS, Cluster, Ids, cluster_at
 from support.aged_data import LONG, SIZES, TINY_SIZES, AgedData, Size
 from support.failures import Figure
-from support.goals import AGED_PHASES
+from support.goals import AGED_CHANGES, AGED_PHASES, AGED_STEPS
 from support.increments import say
 from support.servers import Process, free_addresses
 
@@ -29,9 +30,11 @@ WARM_UP = Ids("accounts", "warm", 0, 1000)  # enough ids to reach each shard
 PHASE_SECONDS = 15  # at least; 30 unrelated requests then lie above the 99th percentile
 ERASURE_SECONDS = 25  # includes the purge, which begins 20 s after the first deletion
 MARGIN_SECONDS = 2  # of load after an operation
+WALK_DELAY_SECONDS = 11  # a new owner of a shard begins its walk after 10 s
 MISSED_ROUNDS = 10
 TURNOVER_RATE = 1000  # ids a second
 UNITS = {"p99": "ns", "longest": "ns", "time": "ns", "resident": "B", "heap": "B"}
+ORDER = [*list(AGED_PHASES)[:-1], *AGED_CHANGES, list(AGED_PHASES)[-1]]
 Measured = dict[str, float]
 
 
@@ -60,7 +63,7 @@ def timeline(began: float, loads: dict[str, list[Outcome]]) -> Iterator[str]:
 
 
 class Phases:
-    """The phases of one size, which share a cluster. Each of `AGED_PHASES` is a method."""
+    """The phases of one size, which share a cluster. Each name of `ORDER` is a method."""
 
     def __init__(self, cluster: Cluster, size: Size, is_tiny: bool) -> None:
         self.cluster, self.size = cluster, size
@@ -71,6 +74,7 @@ class Phases:
                                                 long=size.long_events)
         self.uncertain = collections.Counter[str]()
         self.sent = collections.Counter[str]()  # by the loads
+        self.last_replay_version: str | None = None  # before `unversioned`
 
     def await_reminders(self) -> None:
         self.cluster.wait_until(
@@ -96,7 +100,8 @@ class Phases:
         cluster.servers.check_running()
         (cluster.servers.folder / f"{phase}.tsv").write_text("".join(timeline(wall_time, loads)))
         figures = {"time": elapsed * 1e9, "slow_store": cluster.slow_store_reports() - reports,
-                   **summary("unrelated", loads["new"] + loads["running"])}
+                   **summary("unrelated", loads["new"] + loads["running"]),
+                   **summary("all", loads["new"] + loads["running"] + loads["old"])}
         for name, outcomes in loads.items():
             figures |= summary(name, outcomes)
             self.sent[name] += len(outcomes)
@@ -152,7 +157,60 @@ class Phases:
             self.cluster.start_hosts(number)
             self.cluster.settle()
 
+    def restart_all(self, read_us: int, walk_share: str) -> None:
+        self.cluster.kill()
+        self.cluster.options.read_us, self.cluster.options.walk_share = read_us, walk_share
+        self.cluster.start()
+        self.cluster.events_of(WARM_UP)
+
+    def stay(self, phase: str) -> None:
+        time.sleep(WALK_DELAY_SECONDS)
+        with self.load(phase):
+            pass
+
+    def finish_walk(self) -> None:
+        self.restart_all(read_us=0, walk_share="1")
+        time.sleep(WALK_DELAY_SECONDS + 1)
+        self.cluster.wait_until("the walk", lambda: not self.cluster.total("walk_shards_left"))
+
+    def change(self, name: str, in_background: bool, **changed: Any) -> None:
+        """Deploys a change, and takes it back during its walk. Then the change stays."""
+        cluster = self.cluster
+        cluster.options.edition, cluster.options.in_background = 2027, 0
+        self.restart_all(READ_US, walk_share="0")
+        self.stay(f"{name}_rest")
+        before = dataclasses.replace(cluster.options, in_background=int(in_background),
+                                     walk_share="-")
+        after = dataclasses.replace(before, version=before.version + 1, **changed)
+
+        cluster.options = after
+        self.roll(f"{name}_update")
+        self.stay(f"{name}_walk")
+        if self.second == 1 and not cluster.total("walk_shards_left"):
+            raise RuntimeError("the walk has ended before its phase")
+        cluster.options = before
+        self.roll(f"{name}_rollback")
+
+        cluster.options = after
+        self.finish_walk()
+        self.verify_events(self.size.old)
+        self.verify_events(LONG)
+
+    def field(self) -> None:
+        self.change("field", in_background=True, has_flag=1)
+
+    def repair(self) -> None:
+        self.change("repair", in_background=True, weight=self.cluster.options.weight + 1,
+                    replay_version="2")
+
+    def forgotten(self) -> None:
+        self.change("forgotten", in_background=False, weight=self.cluster.options.weight + 1)
+
     def unversioned(self) -> None:
+        if self.cluster.options.edition:
+            self.cluster.options.edition, self.cluster.options.in_background = 0, 0
+            self.restart_all(READ_US, walk_share="-")
+        self.last_replay_version = self.cluster.options.replay_version
         self.cluster.options.version += 1
         self.cluster.options.replay_version = "-"
         self.roll("unversioned")
@@ -166,7 +224,9 @@ class Phases:
     def verify(self) -> None:
         """Recovers the entities from the files, with fast reads and the original snapshots."""
         self.cluster.kill()
-        self.cluster.options.read_us, self.cluster.options.replay_version = 0, "1"
+        options = self.cluster.options
+        options.read_us = 0
+        options.replay_version = self.last_replay_version or options.replay_version
         self.cluster.start()
         for ids in (self.size.old, NEW._replace(keys=self.sent["new"]), RUNNING, LONG):
             self.verify_events(ids)
@@ -218,7 +278,7 @@ def selected(pattern: str | None) -> dict[str, list[str]]:
     """The sizes with their phases whose `SIZE/PHASE` matches `--filter`, and `turnover`."""
     parts: dict[str, list[str]] = {}
     for size in SIZES:
-        if phases := [each for each in AGED_PHASES if re.search(pattern or "", f"{size}/{each}")]:
+        if phases := [each for each in ORDER if re.search(pattern or "", f"{size}/{each}")]:
             parts[size] = phases
     if re.search(pattern or "", "turnover"):
         parts["turnover"] = []
@@ -230,7 +290,11 @@ def table(figures: list[Figure], pick: Callable[[list[float]], float]) -> Iterat
     values = {each["name"]: pick(each["values"]) for each in figures}
     yield ["phase", "size", "duration", "unrelated: failed", "unrelated: 99th percentile",
            "old: failed", "old: 99th percentile", "store reported slow"]
-    for phase, title in AGED_PHASES.items():
+    steps = {"rest": "before, without a walk", **AGED_STEPS}
+    titles = AGED_PHASES | {f"{change}_{step}": f"{what}: {when}"
+                            for change, what in AGED_CHANGES.items()
+                            for step, when in steps.items()}
+    for phase, title in titles.items():
         for size in (each for each in SIZES if f"aged/{each}/{phase}/time" in values):
             path = f"aged/{size}/{phase}"
             row = [title, size, f"{values[f'{path}/time'] / 1e9:.1f} s"]

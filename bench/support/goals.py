@@ -49,6 +49,12 @@ AGED_PHASES = {  # in the order in which they run
     "absence": "return of a node",
     "unversioned": "update without `replay_version`",
 }
+AGED_CHANGES = {  # they run before the last phase
+    "field": "a further field",
+    "repair": "a repaired handler",
+    "forgotten": "a repaired handler, same `replay_version`",
+}
+AGED_STEPS = {"update": "update", "walk": "during the walk", "rollback": "rollback"}
 SECONDS: Fields = {"scale": 1e-9, "unit": "s"}
 MILLISECONDS: Fields = {"scale": 1e-6, "unit": "ms"}
 MICROSECONDS: Fields = {"scale": 1e-3, "unit": "us"}
@@ -426,6 +432,14 @@ def aged_service() -> Iterator[Goal]:
         yield Goal(AGED_SERVICE, f"{what}: unrelated 99th percentile, large over small",
                    f"aged/large/{phase}/unrelated/p99", 2,
                    over=f"aged/small/{phase}/unrelated/p99", unit="x")
+    for change, what in AGED_CHANGES.items():
+        for size in ("small", "large"):
+            for step, when in AGED_STEPS.items():
+                yield Goal(AGED_SERVICE, f"{what}, {when}, {size}: failed requests",
+                           f"aged/{size}/{change}_{step}/all/failed", 0, unit="")
+            yield Goal(AGED_SERVICE, f"{what}, {size}: 99th percentile with the walk over without",
+                       f"aged/{size}/{change}_walk/all/p99", 2,
+                       over=f"aged/{size}/{change}_rest/all/p99", unit="x")
     for kind in ("resident", "heap"):
         yield Goal(AGED_SERVICE, f"turnover: {kind} memory for each passivated id",
                    f"aged/turnover/{kind}", unit="B")

@@ -43,7 +43,7 @@ void run_node(int number) {
       .edition = 2027});
   casty::observer observer(node, {.port = static_cast<std::uint16_t>(9460 + number)});
 
-  node.host(rooms, room(), {.num_shards = 12, .replay_version = "1"});
+  node.host(rooms, room(), {.num_shards = 12});
   observer.set_ready();  // after the last type
 
   std::ofstream(folder + "/pid") << getpid() << '\n';

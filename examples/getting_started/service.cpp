@@ -12,7 +12,7 @@ constexpr casty::entity_type<Room> rooms("rooms");
 int main() try {
   casty::clustered_actor_system node(
       {.name = "museum", .storage = "sqlite:service.db", .edition = 2027});
-  node.host(rooms, room(), {.replay_version = "1"});
+  node.host(rooms, room());
 
   casty::http_gateway api(node, {.port = 8080});
   api.expose<Admit>(rooms);

@@ -100,8 +100,8 @@ inline casty::entity_behavior<List> list() {
 }
 
 inline void open_shop(casty::clustered_actor_system& node, const Bank& bank) {
-  node.host(orders, order(bank), {.replay_version = "1"});
-  node.host(wallets, wallet(), {.replay_version = "1"});
+  node.host(orders, order(bank));
+  node.host(wallets, wallet());
   node.host(lists, list(), {.snapshots = {{.events = 1000, .deletes_events = true}}});
 }
 

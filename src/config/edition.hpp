@@ -27,6 +27,7 @@ inline constexpr std::array edition_rows = {
     edition_row{"refuses_empty_start", &safe_defaults::refuses_empty_start, 2027},
     edition_row{"requires_journal", &safe_defaults::requires_journal, 2027},
     edition_row{"refuses_client_erasure", &safe_defaults::refuses_client_erasure, 2027},
+    edition_row{"corrects_snapshots", &safe_defaults::corrects_snapshots, 2027},
     edition_row{"refuses_dropped_fields", &safe_defaults::refuses_dropped_fields, 2027},
     edition_row{"compares_entity_refs", &safe_defaults::compares_entity_refs, 2027},
     edition_row{"frees_hung_slots", &safe_defaults::frees_hung_slots, 2027},

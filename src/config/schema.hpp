@@ -137,6 +137,8 @@ void visit_keys(auto& v, maybe_const<actor_settings> auto& settings) {
   v.value("dispatcher", settings.dispatcher, limits{});
   v.value("threads", settings.threads, limits{1, 1024});
   v.value("replay_version", settings.replay_version, limits{});
+  v.value("replays_in_background", settings.replays_in_background, limits{});
+  v.value("walk_share", settings.walk_share, limits{0, 1});
   v.section("mailbox", settings.mailbox);
   v.section("supervision", settings.supervision);
   v.section("sharding", settings.sharding);

@@ -68,6 +68,8 @@ actor_settings inherit(actor_settings settings, const actor_settings& below) {
   take(settings.dispatcher, below.dispatcher);
   take(settings.threads, below.threads);
   take(settings.replay_version, below.replay_version);
+  take(settings.replays_in_background, below.replays_in_background);
+  take(settings.walk_share, below.walk_share);
   take(settings.sharding.num_shards, below.sharding.num_shards);
   take(settings.sharding.skips_late, below.sharding.skips_late);
   take(settings.sharding.wait_max_seconds, below.sharding.wait_max_seconds);

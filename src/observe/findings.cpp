@@ -267,7 +267,7 @@ void add_entity_findings(std::vector<finding>& to, const detail::entity_meter& m
     to.push_back({"long_replays",
                   "Entities of '" + meter.type + "' replay long histories, and their requests " +
                       "wait: " + std::to_string(replays) +
-                      " now. If each deployment causes this, set replay_version.",
+                      " now. With replays_in_background, they would serve their former states.",
                   false});
   }
   const auto ranking = meter.busiest.read(now);
@@ -301,9 +301,31 @@ void add_stale_snapshots(std::vector<finding>& to, const detail::hosted_meter& t
   if (type.stale_snapshots != 0) {
     to.push_back({"stale_snapshots",
                   "Snapshots of '" + type.type +
-                      "' do not match their events, so entities may have wrong states. If an event "
-                      "handler or a setting that it reads has changed, give the type a new "
-                      "replay_version."});
+                      "' do not match their events, or cannot be checked or replaced, so entities "
+                      "may have wrong states. The log has the reason. If an event handler or a "
+                      "setting that it reads has changed, give the type a new replay_version, or "
+                      "set the edition, with which casty corrects such states."});
+  }
+}
+
+void add_walk(std::vector<finding>& to, const detail::hosted_meter& type) {
+  if (type.unrepeatable_replays != 0) {
+    to.push_back({"unrepeatable_replay",
+                  "Two replays of an entity of '" + type.type +
+                      "' have given different states, so an event handler is not deterministic. "
+                      "The log names the entity."});
+  }
+  // A restart reads the positions of its shards, but is not worth a note.
+  if (const std::int64_t shards = type.unwalked_shards;
+      shards > 0 && (type.walked_entities > 1 || type.walk_awaits_version)) {
+    to.push_back({"walk",
+                  "The walk of '" + type.type + "' " +
+                      (type.walk_awaits_version ? "waits until all members have one version"
+                                                : "checks the snapshots") +
+                      ". Shards left on this node: " + std::to_string(shards) +
+                      ", entities visited: " + std::to_string(type.walked_entities) +
+                      ", states corrected: " + std::to_string(type.corrected_snapshots) + '.',
+                  false});
   }
 }
 
@@ -388,6 +410,7 @@ std::vector<finding> finder::findings_of(detail::worker_pool& system, const acto
   for (const auto& each : living(system.measures.hosted_types)) {
     add_old_calls(found, *each);
     add_stale_snapshots(found, *each);
+    add_walk(found, *each);
   }
   add_key_memory(found, system.measures);
   for (const auto& each : living(system.measures.sources)) {

@@ -44,7 +44,8 @@ sent_failure read_failure(wire::byte_reader& from, errc code, const detail::ask_
     return compat::failure_from_older_peer(std::move(failure), operations.request);
   }
   const auto cause = static_cast<detail::failure_cause>(from.read_number<std::uint8_t>());
-  failure.facts.cause = cause <= detail::failure_cause::given ? cause : detail::failure_cause::none;
+  failure.facts.cause =
+      cause <= detail::failure_cause::long_replay ? cause : detail::failure_cause::none;
   failure.facts.is_unapplied = from.read_number<std::uint8_t>() != 0;
   failure.facts.retry_after_seconds = from.read_number<std::uint32_t>();
   return failure;

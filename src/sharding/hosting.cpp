@@ -5,6 +5,7 @@
 
 #include "cluster/services/node_services.hpp"
 #include "persistence/entities/entity_kinds.hpp"
+#include "persistence/entities/rebuilt_snapshot.hpp"
 #include "persistence/entities/stored_names.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/system/own_actors.hpp"
@@ -13,6 +14,7 @@
 #include "sharding/storage/rename_guard.hpp"
 #include "sharding/type_settings.hpp"
 #include "sharding/wake/task_parcel.hpp"
+#include "sharding/walk/snapshot_walk.hpp"
 
 namespace casty::detail {
 
@@ -46,6 +48,17 @@ void check_stored_names(system_services& system, const std::shared_ptr<const ent
   kind->names->require_same_names();
 }
 
+void announce_replays(const logger& log, const entity_kind& kind) {
+  if (kind.names->has_new_cache()) {
+    log.info(kind.provisional_cache
+                 ? "the snapshots of a type are outdated in this deployment; its entities start "
+                   "from them until the walk has replaced them"
+                 : "the snapshots of a type are outdated in this deployment, so requests may wait "
+                   "for replays; see replays_in_background",
+             {{"type", kind.meter->type}});
+  }
+}
+
 }  // namespace
 
 shard_actors host_entities(clustered_actor_system& node, std::string_view name,
@@ -57,14 +70,23 @@ shard_actors host_entities(clustered_actor_system& node, std::string_view name,
   const std::string type(name);
   const sharding::type_settings chosen = sharding::resolve(node, type, options);
   const handler_versions versions{
-      .replay = chosen.replay_version, .program = services.hosting.version, .is_hosted = true};
+      .replay = chosen.replay_version,
+      .program = services.hosting.version,
+      .is_hosted = true,
+      .is_corrected = chosen.walk_share != 0 && services_of(node)->safe.corrects_snapshots.is_on()};
   // NOLINTBEGIN(bugprone-unchecked-optional-access): `resolve` sets both
   const auto kind = std::make_shared<entity_kind>(
       make_kind({code, *chosen.journal, type, *chosen.name_prefix, options.snapshots,
                  options.commands_per_write, versions, std::string(node.name())}));
   // NOLINTEND(bugprone-unchecked-optional-access)
-  kind->lacks_replay_version = kind->cache && !chosen.replay_version;
+  if (kind->cache) {
+    kind->rebuilt = std::make_shared<rebuilt_snapshot>();
+    if (chosen.replays_in_background) {
+      kind->provisional_cache = provisional_label(*kind->cache);
+    }
+  }
   check_stored_names(*services_of(node), kind);
+  announce_replays(node.log(), *kind);
   if (services_of(node)->safe.refuses_empty_start.is_on() && !options.starts_empty &&
       !services.transfers.awaits_import) {
     sharding::guard_against_renaming(node, type, kind->journal);
@@ -90,6 +112,9 @@ shard_actors host_entities(clustered_actor_system& node, std::string_view name,
       request_stop(each);
     }
     throw;
+  }
+  if (kind->cache) {
+    sharding::start_walk(shards, kind, chosen.walk_share);
   }
   const std::shared_ptr<const observe::known_names> names(code, &code->names);
   services.hosting.names.change([&](auto& types) { types[type] = names; });

@@ -9,6 +9,7 @@
 #include "core/check.hpp"
 #include "core/errc_traits.hpp"
 #include "runtime/messaging/ask.hpp"
+#include "runtime/messaging/ask_deadlines.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "sharding/request_identity.hpp"
 #include "sharding/type_limits.hpp"
@@ -249,6 +250,19 @@ void shard_requests::refused(std::uint64_t number, detail::failure_cause cause,
   }
 }
 
+// The caller may have a shorter timeout than the request, or a longer one that will extend it.
+bool shard_requests::can_wait(const open_request& open, duration wait) {
+  const repeated_request& request = *open.request;
+  duration left = duration::nanoseconds(tick_time.count() * open.ticks_left);
+  if (request.ask() != nullptr) {
+    const duration of_caller = detail::deadline_of(request.ask()).left;
+    const bool is_extended = request.deadline == detail::default_request_deadline &&
+                             detail::timeout_of(request.ask()) > request.deadline;
+    left = is_extended ? of_caller : std::min(left, of_caller);
+  }
+  return wait < left;
+}
+
 void shard_requests::ended(std::uint64_t number, errc failure, detail::failure_facts facts,
                            const detail::ask_state* attempt, std::uint64_t epoch) {
   const auto found = open_.find(number);
@@ -264,6 +278,15 @@ void shard_requests::ended(std::uint64_t number, errc failure, detail::failure_f
     return;
   }
   open_request& open = found->second;
+  if (facts.cause == detail::failure_cause::long_replay) [[unlikely]] {
+    // After an attempt with an unknown outcome, `overloaded` would promise too much.
+    if (open.failures != 0 || can_wait(open, duration::seconds(facts.retry_after_seconds))) {
+      open.ticks_to_wait = ticks_to_wait_max;
+      (void)end_attempt(open, errc::overloaded);
+      return;
+    }
+    failure = errc::overloaded;
+  }
   const bool has_failed = failure == errc::no_reply || failure == errc::start_failed;
   open.without_reply = has_failed ? open.without_reply + 1 : 0;
   const bool is_final = failure == errc{} || detail::traits_of(failure).ends_request ||

@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "runtime/messaging/ask_errors.hpp"
+#include "runtime/messaging/ask_queue.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
+#include "runtime/messaging/identified_requests.hpp"
 #include "runtime/messaging/limited_log.hpp"
 #include "runtime/services/node_link.hpp"
 #include "runtime/services/printable_text.hpp"
@@ -38,6 +40,7 @@ type_limits::type_limits(detail::system_services* system, const chosen_limits& c
                          std::uint32_t num_shards, std::shared_ptr<detail::entity_meter> meter)
     : replays(replays_max, num_shards, shares_of_shards),
       long_replays(long_replays_max, num_shards, shares_of_long_replays),
+      long_replay_line(long_replays_max),
       writes(writes_max, num_shards, shares_of_shards),
       large_snapshots(large_snapshots_max, num_shards, shares_of_shards),
       system_(system),
@@ -117,6 +120,19 @@ void type_limits::refuse(const shard_parcel& parcel, overload_cause cause, errc 
   ++meter_->refusals.at(static_cast<std::size_t>(cause));
   detail::fail_with_reason(parcel.ask(), failure, text.reason);
   note_overload(text.effect, [&] { return parcel.entity(); });
+}
+
+bool type_limits::refuses_for_replay(const shard_parcel& parcel, const detail::ask_queue& asks,
+                                     bool is_behind) {
+  const duration wait = long_replay_line.expected_wait(asks.replay_ticket()) + asks.replay_work();
+  if (wait <= (is_behind ? chosen_.wait_max : detail::replay_line::wait_in_mailbox_max)) {
+    return false;
+  }
+  ++meter_->refused_asks;
+  ++meter_->refusals.at(static_cast<std::size_t>(overload_cause::entity));
+  detail::fail_for_replay(parcel.ask(), wait);
+  note_overload("refuses asks, because it waits for its replay", [&] { return parcel.entity(); });
+  return true;
 }
 
 // Requests with `exactly_once` have their own limit. The lookup of the peer takes a lock, so it

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "casty/sharding/detail/repeated_request.hpp"
+#include "persistence/log/replay_line.hpp"
 #include "persistence/messages/wake_host.hpp"
 #include "runtime/messaging/worker_backlog.hpp"
 #include "runtime/services/measures.hpp"
@@ -60,6 +61,12 @@ class type_limits {
   [[nodiscard]] bool skips(const shard_parcel& parcel) noexcept;
   /// Fails the ask of a parcel, and records the cause for the operator.
   void refuse(const shard_parcel& parcel, overload_cause cause, errc failure = errc::overloaded);
+  /// The same for an attempt whose entity is far from the end of a long replay. Its sender learns
+  /// the expected wait. False if this function has not refused it.
+  ///
+  /// @param is_behind  The mailbox refuses the attempt anyway.
+  [[nodiscard]] bool refuses_for_replay(const shard_parcel& parcel, const detail::ask_queue& asks,
+                                        bool is_behind);
   /// Whether a message to another node must be refused, because its reply would come too late.
   ///
   /// @param peer  The shard actor on that node; null if it is not known yet.
@@ -79,6 +86,7 @@ class type_limits {
 
   detail::place_pool replays;
   detail::place_pool long_replays;
+  detail::replay_line long_replay_line;
   detail::place_pool writes;
   detail::place_pool large_snapshots;
   std::optional<detail::place_pool> wake_ups;  // with `waking_max`

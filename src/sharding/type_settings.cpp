@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cmath>
 
 #include "casty/config/settings.hpp"
 #include "casty/sharding/hosting.hpp"
@@ -24,6 +25,7 @@ constexpr std::uint32_t threads_max = 1024;
 constexpr duration hosted_wait_max = duration::seconds(2);
 constexpr std::uint32_t hosted_waking_max = 64;
 constexpr std::uint32_t hosted_running_max = 100'000;
+constexpr double default_walk_share = 0.1;
 
 // The parts of the configuration that apply to one type.
 struct type_config {
@@ -146,6 +148,24 @@ std::optional<std::string> replay_version_of(const type_config& config,
   return own ? own : config.defaults.replay_version;
 }
 
+// As above, `[defaults]` does not apply to a type with a policy, nor does it contradict the type.
+void choose_walk(type_settings& settings, const type_config& config, const entity_options& code) {
+  settings.walk_share =
+      code.walk_share.value_or(config.merged.walk_share.value_or(default_walk_share));
+  config.refuse_if(
+      std::isnan(settings.walk_share) || settings.walk_share < 0 || settings.walk_share > 1,
+      "walk_share", "must be from 0 to 1");
+  const std::optional<bool>& own =
+      code.replays_in_background ? code.replays_in_background : config.entry.replays_in_background;
+  config.refuse_if(own == true && code.snapshots, "replays_in_background",
+                   "applies only to default snapshots, but the type has the option snapshots; "
+                   "remove one of them");
+  config.refuse_if(own == true && settings.walk_share == 0, "replays_in_background",
+                   "needs the walk, but walk_share is 0; remove one of them");
+  settings.replays_in_background =
+      settings.walk_share != 0 && own.value_or(config.defaults.replays_in_background == true);
+}
+
 // Applies the rules that all forms share. The caller has chosen `num_shards` and the limits.
 type_settings settings_of_form(type_form form, const type_config& config,
                                const sharding_options& code, const chosen_limits& limits) {
@@ -229,6 +249,7 @@ type_settings resolve(clustered_actor_system& node, std::string_view type,
         "the replay_version of the configuration has no effect, because the code sets another one",
         {{"type", config.type}});
   }
+  choose_walk(settings, config, code);
   settings.checks_prefix = !code.name_prefix && !code.starts_empty;
   return settings;
 }
@@ -236,8 +257,12 @@ type_settings resolve(clustered_actor_system& node, std::string_view type,
 type_settings resolve(clustered_actor_system& node, std::string_view type,
                       const sharding_options& code) {
   const type_config config(node, type);
-  config.refuse_if(config.entry.replay_version.has_value(), "replay_version",
-                   "applies only to a type of host(), not to behaviors::sharded; remove the key");
+  const std::string only_hosted =
+      "applies only to a type of host(), not to behaviors::sharded; remove the key";
+  config.refuse_if(config.entry.replay_version.has_value(), "replay_version", only_hosted);
+  config.refuse_if(config.entry.replays_in_background.has_value(), "replays_in_background",
+                   only_hosted);
+  config.refuse_if(config.entry.walk_share.has_value(), "walk_share", only_hosted);
   sharding_options common = code;
   common.num_shards = num_shards_of(node, config, code, sharding_options().num_shards);
   return settings_of_form(type_form::sharded, config, common, limits_of(config, code));

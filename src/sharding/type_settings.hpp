@@ -49,6 +49,8 @@ struct type_settings {
   spawn_settings spawn = {};
   chosen_limits limits = {};
   std::optional<std::string> replay_version = {};
+  bool replays_in_background = false;
+  double walk_share = 0;
 
   // These checks depend on whether the user has chosen an option, or has got its default.
   bool checks_prefix = false;       // see prefix_check.hpp

@@ -94,6 +94,26 @@ compatibility print_findings(const std::vector<lock_finding>& findings) {
   return worst;
 }
 
+// The lock does not know which of the stored types are states.
+void warn_of_replays(const locked_program& program, const lock_file& lock,
+                     const std::vector<lock_finding>& findings) {
+  const auto has_changed = [&](const lock_finding& found) {
+    const auto is_stored = [&](const locked_type* each) {
+      return each->is_stored && each->label.name == found.type &&
+             std::ranges::count(lock.types, each->label.description, &type_label::description) == 0;
+    };
+    return std::ranges::any_of(program.types, is_stored) &&
+           std::ranges::count(lock.types, found.type, &type_label::name) != 0;
+  };
+  for (const lock_finding& each : findings) {
+    if (has_changed(each)) {
+      std::cout << "If " << each.type
+                << " is the state of a hosted type, its snapshots are discarded, and requests wait "
+                   "for replays unless the type has replays_in_background.\n";
+    }
+  }
+}
+
 }  // namespace
 
 int lock_main(const locked_program& program, int count, const char* const* arguments) {
@@ -115,7 +135,9 @@ int lock_main(const locked_program& program, int count, const char* const* argum
       return 0;
     }
     const std::string lock = read_lock(words.front());
-    const compatibility worst = print_findings(check_lock(program, lock));
+    const std::vector<lock_finding> findings = check_lock(program, lock);
+    const compatibility worst = print_findings(findings);
+    warn_of_replays(program, lock_file::parse(lock), findings);
     if (lock_file::parse(lock).names.empty() &&
         !lock_file::parse(lock_text_of(program)).names.empty()) {
       std::cout << "The lock has no names, so it misses fields and enumerators that have moved. "

@@ -1,4 +1,4 @@
-// The metrics, findings and warnings about idempotency keys, long replays and stale snapshots.
+// The metrics, findings and warnings about idempotency keys and long replays.
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -11,6 +11,7 @@
 #include "observe/findings.hpp"
 #include "runtime/services/key_memory.hpp"
 #include "support/faulty_journal.hpp"
+#include "support/node_findings.hpp"
 #include "support/till_kit.hpp"
 
 namespace findings_history_tests {
@@ -20,17 +21,7 @@ using namespace std::chrono_literals;
 using namespace support::tills;
 using casty::simulation::cluster;
 using doctest::Contains;
-
-// Its text is empty if the node has no such finding.
-casty::observe::finding finding_of(casty::actor_system& node, std::string_view kind) {
-  casty::detail::worker_pool& pool = casty::detail::pool_of(*casty::detail::services_of(node));
-  for (const casty::observe::finding& each : casty::observe::finder().findings_of(pool, {}, 0)) {
-    if (each.kind == kind) {
-      return each;
-    }
-  }
-  return {};
-}
+using support::finding_of;
 
 TEST_CASE("observe/findings: the metrics of keys follow recovery, expiry and passivation") {
   const casty::entity_options options{.passivate_after = 60s, .keep_keys_for = 30s};
@@ -85,26 +76,6 @@ TEST_CASE("observe/findings: keys of all types that take a quarter of the memory
     count_keys(system, *larger, 0, -54 * percent);
     CHECK(finding_of(node, "key_memory").text.empty());
   });
-}
-
-TEST_CASE("observe/findings: a changed event handler is reported until replay_version changes") {
-  till_kit t;
-  t.world.keeps_entries = false;
-  t.host({.replay_version = "1"});
-  for (int each = 0; each < 120; ++each) {
-    (void)t.book({.cents = 1});
-  }
-  t.world.event_factor = 2;
-
-  t.restart({.replay_version = "1"});
-  (void)t.read();
-  CHECK(t.metric("casty_stale_snapshots") == 1);
-  CHECK(finding_of(t.kit.system(), "stale_snapshots").text.c_str() == Contains("replay_version"));
-
-  t.restart({.replay_version = "2"});
-  (void)t.read();
-  CHECK(t.metric("casty_stale_snapshots") == 0);
-  CHECK(finding_of(t.kit.system(), "stale_snapshots").text.empty());
 }
 
 TEST_CASE("observe/findings: a long replay is a note while it lasts") {

@@ -10,7 +10,6 @@
 #include <doctest/doctest.h>
 
 #include "casty/testkit/test_system.hpp"
-#include "support/snapshot_samples.hpp"
 #include "support/till_kit.hpp"
 
 namespace {
@@ -152,7 +151,6 @@ std::int64_t replayed_after(till_kit& t, int orders, const Order& order = {.cent
     (void)t.book(order).value();
   }
   t.restart();
-  support::use_up_samples<Books>(t.kit.system(), "tills/");
   t.world.applied_events = 0;
   (void)t.read();
   return t.world.applied_events;

@@ -251,7 +251,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Requests to {{ $labels.entity_type }} have waited for long replays for 10 minutes. Check its replay_version and its snapshots."
+          summary: "Requests to {{ $labels.entity_type }} have waited for long replays for 10 minutes. With replays_in_background, its entities would serve their former states."
 
       - alert: CastyCallIsOld
         expr: >-

@@ -41,6 +41,10 @@ struct safe_defaults {
   optional_flag requires_journal = {};
   /// Turns off `cluster_options::clients_may_erase`.
   optional_flag refuses_client_erasure = {};
+  /// Default snapshots survive a deployment without `entity_options::replay_version`, and the walk
+  /// corrects each state that the new event handlers would not give. A type that has given up its
+  /// policy in `snapshots` discards those snapshots, unless their events are deleted.
+  optional_flag corrects_snapshots = {};
 
   // Messages
 

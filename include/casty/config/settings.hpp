@@ -111,7 +111,10 @@ struct actor_settings {
   std::optional<std::uint32_t> threads = {};  ///< of a type of blocking entities, per node; 16
   sharding_settings sharding = {};
   replication_settings replication = {};
-  std::optional<std::string> replay_version = {};  ///< of a hosted type; see `entity_options`
+  // Of a hosted type; see `entity_options`.
+  std::optional<std::string> replay_version = {};
+  std::optional<bool> replays_in_background = {};  ///< false
+  std::optional<double> walk_share = {};           ///< 0.1
 
   friend bool operator==(const actor_settings&, const actor_settings&) = default;
 };

@@ -98,6 +98,7 @@ template <class State, class OnEvent, class OnCommand, class... Calls>
     auto* const made = new code{std::move(untyped), std::move(initial_state), std::move(on_event),
                                 std::move(on_command)};
     made->untyped_initial_state = std::addressof(made->initial_state);
+    made->make_spare = &detail::short_entity<code>::make_spare;
     return entity_behavior<commands>(std::shared_ptr<const detail::entity_code>(made));
   }
 }

@@ -29,9 +29,9 @@ struct entity_options {
   casty::mailbox mailbox = {.capacity = mailbox::as_configured};
   duration passivate_after = duration::seconds(120);
   /// By default, snapshots are only a cache. One is taken after 100 records, or later if the state
-  /// is larger than they are. No event is deleted, and `replay_version` decides which
-  /// deployments discard the cache. With this option, snapshots follow the rules of
-  /// `event_sourced`; `snapshot_policy{}` turns them off.
+  /// is larger than they are. No event is deleted. After a deployment, a background **walk**
+  /// replays each entity, and checks or rebuilds its snapshot. With this option, snapshots follow
+  /// the rules of `event_sourced`, and there is no walk; `snapshot_policy{}` turns them off.
   std::optional<snapshot_policy> snapshots = {};
   std::uint32_t commands_per_write = 64;  ///< at least 1
   /// Accepts a start without data that casty has found in another form, storage or type.
@@ -48,14 +48,20 @@ struct entity_options {
   duration keep_keys_for = {};
   std::uint32_t keys_max = 0;
 
-  /// The version of the event handlers. Default snapshots stay valid while it is the same, so a
-  /// deployment costs no more than a restart. Choose a text that you have not used before whenever
-  /// the stored events would give another state: after a change of an event handler, or of code or
-  /// settings that it uses. Each entity then replays all its events once.
+  /// The version of the event handlers. A text that you have not used before discards the default
+  /// snapshots, so that no request sees the result of the former handlers.
   ///
-  /// Without it, every new build or version of the program causes that replay. It must not be
-  /// empty, and cannot be combined with a policy in `snapshots`.
+  /// With the edition, a type does not need it, because the walk corrects such states. Without the
+  /// edition and without this option, every new build or version of the program discards the
+  /// snapshots. It must not be empty, and cannot be combined with a policy in `snapshots`.
   std::optional<std::string> replay_version = {};
+  /// While the walk has not replaced a discarded snapshot, the entity starts from it, if it can be
+  /// read. A field that the state has gained has its default until then. Without this option, which
+  /// is the default, requests wait for a replay of all events.
+  std::optional<bool> replays_in_background = {};
+  /// The part of the time in which the walk of this type may work on a node, from 0 to 1. The
+  /// default is 0.1. With 0, there is no walk, and snapshots behave as they do without the edition.
+  std::optional<double> walk_share = {};
 };
 
 namespace detail {

@@ -93,8 +93,8 @@ unused_entries::unused_entries(logger log, net::transport& transport, node_shard
   }
   for (const named_actor_settings& each : config_.get()->actors) {
     const actor_settings& keys = each.settings;
-    if (keys.threads || keys.replay_version || keys.sharding.num_shards ||
-        keys.replication != replication_settings()) {
+    if (keys.threads || keys.replay_version || keys.replays_in_background || keys.walk_share ||
+        keys.sharding.num_shards || keys.replication != replication_settings()) {
       unused_.push_back(&each);
     }
   }

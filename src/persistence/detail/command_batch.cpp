@@ -577,7 +577,7 @@ envelope* command_batch::make_end() const {
                                  [](void* storage) { ::new (storage) end_of_batch; });
 }
 
-task<void> command_batch::save_snapshot() {
+task<errc> command_batch::save_snapshot() {
   CASTY_CHECK(!is_open(), "a snapshot has no unwritten events");
   return state_->save_snapshot();
 }

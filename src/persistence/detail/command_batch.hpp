@@ -93,7 +93,7 @@ class command_batch {
   /// @throws  `casty::error` with bad_argument unless that handler has a context for it.
   [[nodiscard]] command_draft& draft();
 
-  [[nodiscard]] task<void> save_snapshot();
+  [[nodiscard]] task<errc> save_snapshot();
   /// Deletes the data of an erased entity, unless its outbox, a projection or an export needs it.
   /// A long history takes several calls.
   [[nodiscard]] task<void> finish_erasure();

@@ -137,6 +137,8 @@ const std::string& entity_base::name() const noexcept { return core_->state.log(
 
 command_draft& draft_of(entity_base& entity) { return entity.core().batch.draft(); }
 
+entity_state& state_of(const entity_base& entity) noexcept { return entity.core().state; }
+
 cell* actor_of(const entity_base& entity) noexcept { return entity.core().state.log().actor(); }
 
 logger logger_of(const entity_base& entity) noexcept {

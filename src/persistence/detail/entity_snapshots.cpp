@@ -8,11 +8,13 @@
 #include "casty/persistence/detail/entity_kind.hpp"
 #include "casty/persistence/detail/lost_fields_log.hpp"
 #include "casty/runtime/detail/exception_text.hpp"
+#include "persistence/entities/rebuilt_snapshot.hpp"
 #include "persistence/entities/snapshot_cache.hpp"
 #include "persistence/entities/snapshot_checks.hpp"
 #include "persistence/entities/stored_names.hpp"
 #include "persistence/entities/unproven_states.hpp"
 #include "persistence/messages/message_format.hpp"
+#include "persistence/messages/wake_host.hpp"
 #include "persistence/storage_host.hpp"
 #include "runtime/services/system_services.hpp"
 #include "wire/fixed_name.hpp"
@@ -89,9 +91,10 @@ bool lacks_fields(const wire::type_label& snapshot, const wire::type_label& stat
 }  // namespace
 
 task<entity_snapshots::start> entity_snapshots::restore(entity_base& entity, entity_log& log) {
-  is_sampling_ = false;
   is_partial_ = false;
   is_explicit_ = false;
+  is_provisional_ = false;
+  is_rebuilt_ = false;
   bytes_to_pay_ = 0;
   log_unproven_state(*system_of(log.actor()), entity, log.id());
   start begun{.has_newest = entity.codec() != nullptr};
@@ -105,17 +108,12 @@ task<entity_snapshots::start> entity_snapshots::restore(entity_base& entity, ent
     } else if (snapshot_result found = log.checked(std::move(reply), "loading a snapshot");
                found.newest) {
       begun.newest = found.newest->sequence;
-      const stored_type* const own = cache_label_of(entity);
-      const bool is_sample = own != nullptr && found.newest->state.type == *own &&
-                             snapshot_sample::is_chosen(entity, log, begun.newest);
       try {
-        auto admitting = admit(entity, log, *found.newest);
-        if (const bool is_usable = co_await admitting; is_usable) {
-          auto reading = is_sample ? load_sample(entity, log, *found.newest)
-                                   : load(entity, log, *found.newest);
-          co_await reading;
-          begun.has_newest = log.sequence() == begun.newest || is_erased_event(found.newest->state);
-        }
+        auto beginning = begin_with(entity, log, *found.newest);
+        co_await beginning;
+        const bool is_discarded = log.sequence() == 0 && state_in_cache(found.newest->state.type);
+        begun.has_newest =
+            log.sequence() == begun.newest || is_erased_event(found.newest->state) || is_discarded;
       } catch (const unreadable_snapshot& failure) {
         unreadable = failure;
       }
@@ -136,6 +134,7 @@ task<entity_snapshots::start> entity_snapshots::restore(entity_base& entity, ent
   }
   last_ = log.sequence();
   if (last_ == 0) {  // the snapshot was not used
+    is_rebuilt_ = false;
     is_explicit_ = false;
     bytes_to_pay_ = 0;
   }
@@ -153,27 +152,64 @@ void entity_snapshots::set_size(const stored_value& state) noexcept {
   bytes_to_pay_ = static_cast<std::uint32_t>(std::min<std::size_t>(state.bytes.size(), UINT32_MAX));
 }
 
-task<bool> entity_snapshots::admit(const entity_base& entity, const entity_log& log,
-                                   stored_snapshot& snapshot) {
-  set_size(snapshot.state);
+// The snapshot gets the label of its state, unless it is discarded.
+task<void> entity_snapshots::begin_with(entity_base& entity, entity_log& log,
+                                        stored_snapshot& newest) {
+  const entity_kind* const kind = entity.instance() ? entity.instance()->kind.get() : nullptr;
   const stored_type* const own = cache_label_of(entity);
-  if (own != nullptr && snapshot.state.type == *own) {
-    snapshot.state.type = entity.codec()->type();
-    co_return true;
-  }
-  if (const std::optional<stored_type> state = state_in_cache(snapshot.state.type)) {
-    auto checking = has_all_events(log, snapshot.sequence);
-    if (const bool has_events = co_await checking; has_events) {
-      log_discarded_cache(entity, log);
-      co_return false;
+  const std::optional<stored_type> cached = state_in_cache(newest.state.type);
+  set_size(newest.state);
+  if (std::optional<stored_snapshot> rebuilt =
+          kind == nullptr || kind->rebuilt == nullptr
+              ? std::nullopt
+              : kind->rebuilt->in_place_of(newest, log.id(), log.admitted().epoch)) {
+    is_rebuilt_ = true;
+    newest = *std::move(rebuilt);
+  } else if (own != nullptr && newest.state.type == *own) {
+    newest.state.type = entity.codec()->type();
+  } else if (!is_erased_event(newest.state)) {
+    if (cached || (kind != nullptr && events_may_replace(*kind, newest.state.type))) {
+      auto checking = has_all_events(log, newest.sequence);
+      if (const bool has_events = co_await checking; has_events) {
+        if (!load_provisionally(entity, log, newest)) {
+          log_discarded_cache(entity, log);
+        }
+        co_return;
+      }
     }
-    snapshot.state.type = *state;
+    newest.state.type = cached.value_or(newest.state.type);
+    is_explicit_ = true;
+    if (own != nullptr && !kind->lacks_replay_version) {
+      warn_of_permanent_snapshot(entity, log);
+    }
   }
-  is_explicit_ = !is_erased_event(snapshot.state);
-  if (is_explicit_ && own != nullptr && !entity.instance()->kind->lacks_replay_version) {
-    warn_of_permanent_snapshot(entity, log);
+  auto loading = load(entity, log, newest);
+  co_await loading;
+}
+
+// The walk replaces this state, so it may lack the fields of a later program.
+bool entity_snapshots::load_provisionally(entity_base& entity, entity_log& log,
+                                          stored_snapshot& snapshot) {
+  const entity_instance* const instance = entity.instance();
+  if (instance == nullptr || !instance->kind->provisional_cache || refuses_provisional_ ||
+      !instance->kind->names->has_same_names(*instance->kind->code, snapshot.state.type)) {
+    return false;
   }
-  co_return true;
+  const stored_type label = snapshot.state.type;
+  try {
+    snapshot.state.type = state_in_cache(label).value_or(label);
+    entity.codec()->load(entity.state(), snapshot, log.id());
+  } catch (...) {
+    snapshot.state.type = label;
+    entity.reset_state();  // it may be partly assigned
+    return false;
+  }
+  log.continue_after(snapshot.sequence);
+  is_provisional_ = true;
+  if (const wake_host* const shard = log.wakes()) {
+    shard->request_walk(instance->id);
+  }
+  return true;
 }
 
 // A snapshot with an outdated schema is ignored if all events still exist. Throws
@@ -233,20 +269,6 @@ task<void> entity_snapshots::load(entity_base& entity, entity_log& log,
   }
 }
 
-// Events of a later program may have fields that this one skips. Their snapshot is still whole.
-task<void> entity_snapshots::load_sample(entity_base& entity, entity_log& log,
-                                         const stored_snapshot& snapshot) {
-  snapshot_sample sample;
-  is_sampling_ = true;
-  co_await sample.rebuild(entity, log, snapshot.sequence);
-  is_sampling_ = false;
-  const bool has_skipped_fields = std::exchange(is_partial_, false);
-  co_await load(entity, log, snapshot);
-  if (!has_skipped_fields && log.sequence() == snapshot.sequence) {
-    sample.compare(entity, log);
-  }
-}
-
 // Only an erasure after the snapshot ends its protection.
 void entity_snapshots::end_replay(const start& begun) {
   if (last_ < begun.newest) {
@@ -288,9 +310,6 @@ task<bool> entity_snapshots::skip_gap(entity_base& entity, entity_log& log,
 void entity_snapshots::become_partial(const entity_base& entity, const entity_log& log,
                                       const stored_type& stored) {
   is_partial_ = !entity.snapshots().drops_unknown_fields;
-  if (is_sampling_) {
-    return;
-  }
   const wire::type_label& label = stored.label();
   system_services& system = *system_of(log.actor());
   const bool is_first = system.measures.newer_types.change(
@@ -310,10 +329,11 @@ void entity_snapshots::erased(std::uint64_t sequence) noexcept {
   last_ = sequence;
   is_partial_ = false;
   is_explicit_ = false;
+  is_provisional_ = false;
   bytes_to_pay_ = 0;
 }
 
-task<void> entity_snapshots::save(entity_base& entity, entity_log& log, std::uint64_t sequence) {
+task<errc> entity_snapshots::save(entity_base& entity, entity_log& log, std::uint64_t sequence) {
   const std::uint32_t keep = std::max(entity.snapshots().keep, 1U);
   check_unversioned_history(entity, log);
   const auto encode = [&] {
@@ -322,7 +342,11 @@ task<void> entity_snapshots::save(entity_base& entity, entity_log& log, std::uin
     check_state_size(entity, log, made.state.bytes.size());
     if (const stored_type* const cache = cache_label_of(entity);
         cache != nullptr && !is_explicit_) {
-      made.state.type = *cache;
+      made.state.type =
+          is_provisional_ ? entity.instance()->kind->provisional_cache.value_or(*cache) : *cache;
+      if (const wake_host* const shard = log.wakes()) {
+        shard->note_cache();
+      }
     }
     return made;
   };
@@ -330,13 +354,14 @@ task<void> entity_snapshots::save(entity_base& entity, entity_log& log, std::uin
   result<journal_status> reply = co_await saving;
   end_timed(log.actor(), reply);
   if (!reply || reply->failed()) {
-    failed(log, status_of_call(std::move(reply)).detail);
-    co_return;
+    const journal_status status = status_of_call(std::move(reply));
+    failed(log, status.detail);
+    co_return status.failure;
   }
   last_ = log.sequence();
   if ((!kept_.empty() && kept_.front() == initial_state_only) ||
       !entity.snapshots().deletes_events) {
-    co_return;
+    co_return errc{};
   }
   // A recovery finds only the newest snapshot, which is enough to count two.
   const bool needs_list = keep > 2;
@@ -351,6 +376,7 @@ task<void> entity_snapshots::save(entity_base& entity, entity_log& log, std::uin
   if (kept_.size() == keep) {
     log.delete_events(kept_.front());
   }
+  co_return errc{};
 }
 
 // A list that does not end with the snapshot of the recovery is outdated.

@@ -25,6 +25,7 @@ inline constexpr std::size_t record_overhead_bytes = 32;
 ///  - A state that lacks a part of the stored data is never saved.
 ///  - An entity that began with an explicit snapshot saves no cache in its place, because events
 ///    may be missing before it. See snapshot_cache.hpp.
+///  - A state that began with a discarded snapshot is never saved under the current label.
 class entity_snapshots {
  public:
   /// The result of `restore`.
@@ -37,6 +38,8 @@ class entity_snapshots {
 
   /// Sets the state and the sequence number from the newest snapshot, if the entity can use it.
   [[nodiscard]] task<start> restore(entity_base& entity, entity_log& log);
+  /// From now on, `restore` does not use a discarded snapshot.
+  void refuse_provisional() noexcept { refuses_provisional_ = true; }
   /// Comes after the last event of the replay.
   void end_replay(const start& begun);
   /// Ends a replay at a gap, if the stream has lost events. False if the gap is an error.
@@ -49,6 +52,10 @@ class entity_snapshots {
   /// The sequence number of the last snapshot that was saved, or has failed or was left out.
   [[nodiscard]] std::uint64_t last() const noexcept { return last_; }
   [[nodiscard]] bool is_partial() const noexcept { return is_partial_; }
+  /// Whether the state began with a discarded snapshot.
+  [[nodiscard]] bool is_provisional() const noexcept { return is_provisional_; }
+  /// Whether the last recovery began with the state from the walk: see `rebuilt_snapshot`.
+  [[nodiscard]] bool is_rebuilt() const noexcept { return is_rebuilt_; }
   void leave_out(const entity_log& log) noexcept { last_ = log.sequence(); }
   void count_bytes(std::size_t bytes) noexcept {
     bytes_to_pay_ -= static_cast<std::uint32_t>(std::min<std::size_t>(bytes, bytes_to_pay_));
@@ -64,23 +71,22 @@ class entity_snapshots {
     constexpr std::uint64_t records_min = 32;
     return log.sequence() - last_ >= records_min && cache_label_of(entity) != nullptr;
   }
-  /// Saves the state, which includes the events up to `sequence`. Only logs a failure.
-  [[nodiscard]] task<void> save(entity_base& entity, entity_log& log, std::uint64_t sequence);
+  /// Saves the state, which includes the events up to `sequence`. Logs a failure, and returns it.
+  [[nodiscard]] task<errc> save(entity_base& entity, entity_log& log, std::uint64_t sequence);
   void failed(const entity_log& log, std::string_view reason);
 
  private:
   /// Null unless the entity has default snapshots.
   [[nodiscard]] static const stored_type* cache_label_of(const entity_base& entity) noexcept;
   void set_size(const stored_value& state) noexcept;
-  /// Gives a cache the label of its state. False if another program has saved it, and the events
-  /// can replace it.
-  [[nodiscard]] task<bool> admit(const entity_base& entity, const entity_log& log,
-                                 stored_snapshot& snapshot);
+  /// Sets the state from the best source that stands for this snapshot, or leaves it initial.
+  [[nodiscard]] task<void> begin_with(entity_base& entity, entity_log& log,
+                                      stored_snapshot& newest);
+  /// For a snapshot that the events can replace. False if it cannot be read.
+  [[nodiscard]] bool load_provisionally(entity_base& entity, entity_log& log,
+                                        stored_snapshot& snapshot);
   [[nodiscard]] task<void> load(entity_base& entity, entity_log& log,
                                 const stored_snapshot& snapshot);
-  /// Like `load`, but also compares the snapshot with its events.
-  [[nodiscard]] task<void> load_sample(entity_base& entity, entity_log& log,
-                                       const stored_snapshot& snapshot);
   /// Adds the snapshots of earlier incarnations to `kept_`.
   [[nodiscard]] task<void> load_list(const entity_log& log);
 
@@ -89,7 +95,9 @@ class entity_snapshots {
   std::uint32_t bytes_to_pay_ = 0;
   bool is_partial_ = false;
   bool is_explicit_ = false;
-  bool is_sampling_ = false;  // the state is only rebuilt for a comparison
+  bool is_provisional_ : 1 = false;
+  bool refuses_provisional_ : 1 = false;
+  bool is_rebuilt_ : 1 = false;
 };
 
 }  // namespace casty::detail

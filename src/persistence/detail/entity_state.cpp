@@ -25,6 +25,9 @@ namespace {
 
 constexpr std::string_view erasing_activity = "erasing the entity";
 
+// An event handler has thrown for a state that began with a discarded snapshot.
+struct unfit_former_state {};
+
 }  // namespace
 
 entity_state::entity_state(entity_base& entity, cell* actor, const std::string& id,
@@ -47,7 +50,24 @@ task<void> entity_state::recover(replay_demand is_needed) {
     entity_->recovered();
     is_changing_ = false;
   };
-  return log_.recover([this] { return replay(); }, recovered, std::move(is_needed));
+  const auto replaying = [this] {
+    const entity_instance* const instance = entity_->instance();
+    return instance != nullptr && instance->kind->provisional_cache ? replay_with_fallback()
+                                                                    : replay();
+  };
+  return log_.recover(replaying, recovered, std::move(is_needed));
+}
+
+// A new handler may rely on a field that only the earlier events would have set.
+task<void> entity_state::replay_with_fallback() {
+  try {
+    co_await replay();
+    co_return;
+  } catch (const unfit_former_state&) {
+    snapshots_.refuse_provisional();
+  }
+  log_.continue_after(0);
+  co_await replay();
 }
 
 // Once for each behavior, which its table of commands stands for.
@@ -144,9 +164,16 @@ bool entity_state::apply(const stored_value& event, std::uint64_t sequence) {
 
 bool entity_state::replay_of_user(const stored_value& event, std::uint64_t sequence) {
   try {
+    if (snapshots_.is_rebuilt()) [[unlikely]] {  // only the walk has caused this recovery
+      const send_watch silence(send_watch::effect::discards);
+      return entity_->replay(event, sequence);
+    }
     const effect_watch watch(*entity_, handler_kind::event);
     return entity_->replay(event, sequence);
   } catch (...) {
+    if (snapshots_.is_provisional()) {
+      throw unfit_former_state();
+    }
     if (const entity_instance* const instance = entity_->instance()) {
       system_services& system = *system_of(log_.actor());
       const std::string reason = "event " + std::to_string(sequence) + ", " +
@@ -344,20 +371,39 @@ task<journal_status> entity_state::store_records_again() {
   co_return journal_status();
 }
 
-task<void> entity_state::save_snapshot() {
+task<errc> entity_state::save_snapshot() {
   early_snapshot_ = early_snapshot::none;
   if (snapshots_.is_partial()) {
     snapshots_.leave_out(log_);
-    co_return;
+    co_return errc{};
   }
   const std::uint64_t sequence = log_.sequence();
   const auto counted = has_many_keys() ? log_.count_large_snapshot() : place_pool::place();
   const journal_status stored = co_await store_records_again();
   if (stored.failed()) {
     snapshots_.failed(log_, stored.detail);
-  } else if (!log_.is_frozen()) {  // otherwise the export may lack these records
-    co_await snapshots_.save(*entity_, log_, sequence);
+    co_return stored.failure;
   }
+  if (log_.is_frozen()) {  // the export may lack these records
+    co_return errc::would_block;
+  }
+  auto saving = snapshots_.save(*entity_, log_, sequence);
+  co_return co_await saving;
+}
+
+// An open erasure will replace the snapshots itself.
+task<errc> entity_state::save_rebuilt() {
+  if (watchers_ != nullptr) {
+    watchers_->notify(system_of(log_.actor())->now());
+  }
+  if (messages_ != nullptr && !messages_->allows_snapshot(UINT64_MAX)) {
+    co_return errc{};
+  }
+  if (log_.is_frozen() || !log_.has_lease()) {
+    co_return errc::would_block;
+  }
+  auto saving = save_snapshot();
+  co_return co_await saving;
 }
 
 // Each step can be repeated, and does no harm if it arrives late. Deleting all snapshots could hit

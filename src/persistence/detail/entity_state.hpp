@@ -59,6 +59,9 @@ class entity_state {
   void become_partial(const stored_type& stored) {
     snapshots_.become_partial(*entity_, log_, stored);
   }
+  // As in `entity_snapshots`.
+  [[nodiscard]] bool is_partial() const noexcept { return snapshots_.is_partial(); }
+  [[nodiscard]] bool is_rebuilt() const noexcept { return snapshots_.is_rebuilt(); }
 
   // A command.
   /// Replies to a request that was applied before. False for a new request.
@@ -97,7 +100,10 @@ class entity_state {
     return early_snapshot_ == early_snapshot::due && is_current() && is_snapshot_due();
   }
   /// If saving fails, the entity continues: all its events are in the journal.
-  [[nodiscard]] task<void> save_snapshot();
+  /// Returns the failure, or would_block if an export has begun.
+  [[nodiscard]] task<errc> save_snapshot();
+  /// The same for a state that has just come from the walk. It also tells the watchers.
+  [[nodiscard]] task<errc> save_rebuilt();
   /// Deletes the events and snapshots from before the open erasure. False if that must wait, or
   /// has only begun. The waker then has the reason, and brings the entity back.
   [[nodiscard]] task<bool> delete_erased();
@@ -121,6 +127,7 @@ class entity_state {
   void drop_expired_keys();
   [[nodiscard]] const message_limits& limits() const noexcept;
   [[nodiscard]] task<void> replay();
+  [[nodiscard]] task<void> replay_with_fallback();
   [[nodiscard]] bool apply(const stored_value& event, std::uint64_t sequence);
   [[nodiscard]] bool replay_of_user(const stored_value& event, std::uint64_t sequence);
   void erase(std::uint64_t sequence);
@@ -139,5 +146,7 @@ class entity_state {
   std::unique_ptr<key_records> keys_;
   std::unique_ptr<entity_watchers> watchers_;
 };
+
+[[nodiscard]] entity_state& state_of(const entity_base& entity) noexcept;
 
 }  // namespace casty::detail

@@ -47,9 +47,11 @@ entity_kind make_kind(const kind_settings& settings) {
   }
   kind.lacks_default_snapshots = !settings.snapshots && !kind.cache;
   kind.meter->type = settings.type;
-  kind.has_replay_version = settings.versions.replay.has_value();
   // The name for a hosted type is that of its part 0, so drop_type.sql of each release deletes it.
   const bool is_hosted = settings.versions.is_hosted;
+  kind.is_hosted = is_hosted;
+  kind.corrects_snapshots = kind.cache && settings.versions.is_corrected;
+  kind.lacks_replay_version = kind.cache && is_hosted && settings.versions.depends_on_build();
   kind.names = std::make_shared<stored_names>(
       std::string(names_prefix) +
           (is_hosted ? settings.system + '/' + settings.type + ":0" : settings.type),
@@ -95,6 +97,11 @@ behavior_base stored_entity(std::shared_ptr<const entity_code> code, journal sto
     }
     return behavior_access::retype<any_command>(entity_of_kind(kind, id));
   });
+}
+
+std::shared_ptr<entity_base> shared_entity(entity_base* made,
+                                           void (*destroy)(entity_base*) noexcept) {
+  return {made, destroy};
 }
 
 void throw_other_verdict(bool is_rejected) {

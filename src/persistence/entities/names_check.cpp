@@ -1,6 +1,7 @@
 #include "persistence/entities/names_check.hpp"
 
 #include <algorithm>
+#include <cstddef>
 #include <string_view>
 
 #include "persistence/entities/snapshot_cache.hpp"
@@ -12,6 +13,14 @@ namespace {
 
 // The record that has the reminders, deliveries and calls of an entity.
 constexpr std::string_view stored_work_name = "casty.messages";
+// A program records up to two labels of default snapshots. Older snapshots count as unreadable.
+constexpr std::ptrdiff_t recorded_caches_max = 16;
+
+bool is_cache(const recorded_type& type) noexcept { return type.role == stored_role::cache; }
+
+stored_type label_of_record(const recorded_type& type) {
+  return stored_type({type.name, type.version, type.description});
+}
 
 std::vector<recorded_type> types_in(const std::optional<stored_value>& record) {
   try {
@@ -33,7 +42,7 @@ bool has_label(const recorded_type& type, const wire::type_label& label) noexcep
 std::string_view remedy_for(stored_role role) noexcept {
   switch (role) {
     case stored_role::cache:
-      return "add new names at the end, or change replay_version";
+      return "add new names at the end, or give the type a new replay_version";
     case stored_role::message:
       return "add new names at the end, or add a new message; names_revision in its casty::schema "
              "accepts the change, but each open reminder, delivery or call is then misread";
@@ -61,9 +70,11 @@ names_check::names_check(const entity_kind& kind, const std::optional<stored_val
       add_own(stored_role::message, type);
     }
   }
-  // Without `replay_version`, no other build loads the cache.
-  if (kind.cache && kind.has_replay_version) {
-    own_.push_back({stored_role::cache, names.data(), kind.cache->label()});
+  // No other build loads the cache of a single actor.
+  for (const std::optional<stored_type>& each : {kind.cache, kind.provisional_cache}) {
+    if (each && kind.is_hosted) {
+      own_.push_back({stored_role::cache, names.data(), each->label()});
+    }
   }
   for (std::size_t at = 0; at < stored_.size(); ++at) {
     const recorded_type& stored = stored_[at];
@@ -73,8 +84,7 @@ names_check::names_check(const entity_kind& kind, const std::optional<stored_val
     }
     // Such a snapshot is outdated, so an entity loads it only if its events are deleted.
     if (stored.role == stored_role::state && !has_own_label(stored)) {
-      snapshots_.emplace_back(stored_type({stored.name, stored.version, stored.description}),
-                              std::move(reason));
+      snapshots_.emplace_back(label_of_record(stored), std::move(reason));
     } else {
       conflicts_.push_back({at, std::move(reason)});
     }
@@ -105,6 +115,34 @@ std::string names_check::moved_name_in(const recorded_type& stored) const {
   return reason;
 }
 
+bool names_check::reads_cache(const recorded_type& stored) const {
+  return std::ranges::any_of(own_, [&stored](const own_type& own) {
+    return own.role == stored_role::state && own.label.version == stored.version &&
+           wire::first_moved_name(*own.type, stored.names).empty();
+  });
+}
+
+std::vector<stored_type> names_check::readable_caches() const {
+  std::vector<stored_type> labels;
+  if (kind_->provisional_cache) {  // another node may have saved such a snapshot already
+    labels.push_back(*kind_->provisional_cache);
+  }
+  for (const recorded_type& each : stored_) {
+    if (is_cache(each) && reads_cache(each)) {
+      labels.push_back(label_of_record(each));
+    }
+  }
+  return labels;
+}
+
+bool names_check::has_new_cache() const {
+  const auto is_present = [this](const recorded_type& each) {
+    return kind_->cache && has_label(each, kind_->cache->label());
+  };
+  return kind_->cache && std::ranges::any_of(stored_, is_cache) &&
+         std::ranges::none_of(stored_, is_present);
+}
+
 bool names_check::has_own_label(const recorded_type& stored) const {
   return std::ranges::any_of(own_, [&stored](const own_type& own) {
     return own.role == stored.role && own.label.version == stored.version &&
@@ -132,7 +170,7 @@ void names_check::assume_all_stored() {
 
 void names_check::refuse(const conflict& found) {
   const recorded_type& stored = stored_[found.position];
-  const stored_type label({stored.name, stored.version, stored.description});
+  const stored_type label = label_of_record(stored);
   const std::string_view name = state_in_cache(label).value_or(label).label().name;
   refusal_ = ("'" + kind_->meter->type + "' would misread its stored ").append(name) + ": " +
              found.reason + "; ";
@@ -142,10 +180,7 @@ void names_check::refuse(const conflict& found) {
 std::optional<stored_value> names_check::new_record() const {
   names_record next;
   for (std::size_t at = 0; at < stored_.size(); ++at) {
-    const bool is_replaced = std::ranges::count(conflicts_, at, &conflict::position) != 0;
-    const bool is_former_cache = stored_[at].role == stored_role::cache &&
-                                 !(kind_->cache && has_label(stored_[at], kind_->cache->label()));
-    if (!is_replaced && !is_former_cache) {
+    if (std::ranges::count(conflicts_, at, &conflict::position) == 0) {
       next.types.push_back(stored_[at]);
     }
   }
@@ -163,6 +198,13 @@ std::optional<stored_value> names_check::new_record() const {
                             std::string(own.label.description), own.type->names_revision,
                             std::move(names)});
     }
+  }
+  while (std::ranges::count_if(next.types, is_cache) > recorded_caches_max) {
+    next.types.erase(std::ranges::find_if(next.types, [this](const recorded_type& each) {
+      return is_cache(each) && std::ranges::none_of(own_, [&each](const own_type& own) {
+               return has_label(each, own.label);
+             });
+    }));
   }
   return next.types == stored_ ? std::nullopt : std::optional(stored_value::of(next));
 }

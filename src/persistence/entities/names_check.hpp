@@ -63,6 +63,10 @@ class names_check {
   /// Empty if the entities may start.
   [[nodiscard]] const std::string& refusal() const noexcept { return refusal_; }
   [[nodiscard]] const misread_snapshots& snapshots() const noexcept { return snapshots_; }
+  /// The labels of the default snapshots whose recorded names this program has in the same places.
+  [[nodiscard]] std::vector<stored_type> readable_caches() const;
+  /// Whether earlier programs have recorded default snapshots, but none with the present label.
+  [[nodiscard]] bool has_new_cache() const;
   /// Nothing if the stored record is current. Store it only if there is no refusal.
   [[nodiscard]] std::optional<stored_value> new_record() const;
 
@@ -79,6 +83,7 @@ class names_check {
 
   void add_own(stored_role role, const wire::detail::named_value& type);
   [[nodiscard]] std::string moved_name_in(const recorded_type& stored) const;
+  [[nodiscard]] bool reads_cache(const recorded_type& stored) const;
   [[nodiscard]] bool has_own_label(const recorded_type& stored) const;
   void refuse(const conflict& found);
 

@@ -59,6 +59,23 @@ std::string field_names_of_state(const entity_code& code) {
   return text;
 }
 
+std::string text_of_handlers(const entity_code& code, const handler_versions& versions) {
+  if (versions.depends_on_build()) {
+    return "build " + std::to_string(hash_of_loaded_code()) + ' ' + versions.program;
+  }
+  return versions.replay ? "replay " + field_names_of_state(code) + ' ' + *versions.replay
+                         : "corrected " + field_names_of_state(code);
+}
+
+stored_type label_with_hash(const wire::type_label& state, const std::string& hashed) {
+  std::array<char, program_digits + 1> digits = {};
+  (void)std::snprintf(digits.data(), digits.size(), "%016" PRIx64,
+                      wire::fingerprint_of_text(hashed));
+  const std::string name =
+      std::string(cache_prefix).append(digits.data()).append("/").append(state.name);
+  return stored_type({name, state.version, state.description});
+}
+
 }  // namespace
 
 state_hash hash_of_state(const state_codec& codec, const void* state) {
@@ -73,17 +90,14 @@ state_hash hash_of_state(const state_codec& codec, const void* state) {
 }
 
 stored_type cache_label(const entity_code& code, const handler_versions& versions) {
-  const std::string handlers =
-      versions.replay ? "replay " + field_names_of_state(code) + ' ' + *versions.replay
-                      : "build " + std::to_string(hash_of_loaded_code()) + ' ' + versions.program;
   const std::uint64_t initial = versions.is_hosted ? hash_of_initial_state(code) : 0;
-  std::array<char, program_digits + 1> digits = {};
-  (void)std::snprintf(digits.data(), digits.size(), "%016" PRIx64,
-                      wire::fingerprint_of_text(std::to_string(initial) + ' ' + handlers));
-  const wire::type_label& label = code.codec->type().label();
-  const std::string name =
-      std::string(cache_prefix).append(digits.data()).append("/").append(label.name);
-  return stored_type({name, label.version, label.description});
+  return label_with_hash(code.codec->type().label(),
+                         std::to_string(initial) + ' ' + text_of_handlers(code, versions));
+}
+
+stored_type provisional_label(const stored_type& cache) {
+  return label_with_hash(state_in_cache(cache).value_or(cache).label(),
+                         std::string("provisional ").append(cache.label().name));
 }
 
 std::optional<stored_type> state_in_cache(const stored_type& snapshot) {

@@ -4,7 +4,8 @@
 /// A snapshot keeps the result of the event handlers that made it. So a default snapshot has a hash
 /// in its name, "casty.cache/HASH/STATE", which stands for these handlers and the initial state. A
 /// program with another hash takes it for one of another type, and replays the events. Earlier
-/// releases do that, too.
+/// releases do that, too. If the walk corrects the snapshots of a type, the hash need not cover the
+/// handlers.
 #pragma once
 
 #include <cstdint>
@@ -23,6 +24,10 @@ struct handler_versions {
   /// Each actor of `stored_in` may have its own initial state. The process and the journal keep
   /// every label, so the label covers the initial state only for a hosted type.
   bool is_hosted = false;
+  /// The walk corrects the states of former handlers, so the label stays the same without `replay`.
+  bool is_corrected = false;
+
+  [[nodiscard]] bool depends_on_build() const noexcept { return !replay && !is_corrected; }
 };
 
 struct state_hash {
@@ -33,7 +38,13 @@ struct state_hash {
 [[nodiscard]] state_hash hash_of_state(const state_codec& codec, const void* state);
 /// @param code  Has a codec.
 [[nodiscard]] stored_type cache_label(const entity_code& code, const handler_versions& versions);
+/// A further label, which no program accepts as current.
+[[nodiscard]] stored_type provisional_label(const stored_type& cache);
 /// The label of the state in a cache of any program. Empty for another snapshot.
 [[nodiscard]] std::optional<stored_type> state_in_cache(const stored_type& snapshot);
+/// Whether the events of an entity of this kind may replace such a snapshot, if they all exist.
+[[nodiscard]] inline bool events_may_replace(const entity_kind& kind, const stored_type& snapshot) {
+  return kind.corrects_snapshots || state_in_cache(snapshot).has_value();
+}
 
 }  // namespace casty::detail

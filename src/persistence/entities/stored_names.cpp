@@ -1,5 +1,6 @@
 #include "persistence/entities/stored_names.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <exception>
@@ -8,6 +9,7 @@
 
 #include "persistence/admission.hpp"
 #include "persistence/current_failure.hpp"
+#include "persistence/entities/snapshot_cache.hpp"
 #include "persistence/journal_calls.hpp"
 #include "persistence/streams/stream_store.hpp"
 #include "runtime/services/measures.hpp"
@@ -112,6 +114,8 @@ bool stored_names::keep_result(const names_check& check) {
   }
   refusal_ = check.refusal();
   snapshots_ = check.snapshots();
+  readable_caches_ = check.readable_caches();
+  has_new_cache_ = check.has_new_cache();
   is_checked_ = true;
   return true;
 }
@@ -132,6 +136,14 @@ void stored_names::require_same_names(const stored_type& snapshot,
                       "new version and an upcaster");
     }
   }
+}
+
+bool stored_names::has_same_names(const entity_code& code, const stored_type& snapshot) const {
+  if (!state_in_cache(snapshot)) {
+    return std::ranges::count(snapshots_, snapshot, &misread_snapshots::value_type::first) == 0;
+  }
+  return std::ranges::count(readable_caches_, snapshot) != 0 ||
+         wire::names_in(code.names.front()).empty();
 }
 
 }  // namespace casty::detail

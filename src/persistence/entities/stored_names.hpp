@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "casty/core/task.hpp"
 #include "persistence/entities/names_check.hpp"
@@ -39,6 +40,11 @@ class stored_names {
   void require_same_names() const;
   /// The same for a snapshot that an entity is about to load.
   void require_same_names(const stored_type& snapshot, const std::string& entity) const;
+  /// Whether the names of the state are where they were in this discarded snapshot. It is false for
+  /// a default snapshot whose names no program has recorded.
+  [[nodiscard]] bool has_same_names(const entity_code& code, const stored_type& snapshot) const;
+  /// See `names_check`. False before the check.
+  [[nodiscard]] bool has_new_cache() const noexcept { return is_checked_ && has_new_cache_; }
 
  private:
   [[nodiscard]] task<void> search_values(cell* self, journal store, names_check* check) const;
@@ -53,6 +59,8 @@ class stored_names {
   // Constant once `is_checked_` is set.
   std::string refusal_;
   misread_snapshots snapshots_;
+  std::vector<stored_type> readable_caches_;
+  bool has_new_cache_ = false;
 };
 
 }  // namespace casty::detail

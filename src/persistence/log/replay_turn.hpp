@@ -4,12 +4,16 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
+#include <optional>
 
 #include "casty/core/duration.hpp"
 #include "casty/core/task.hpp"
 #include "persistence/log/storage_waits.hpp"
 
 namespace casty::detail {
+
+class ask_queue;
 
 /// The moments at which a replay can still be cancelled.
 enum class replay_moment : std::uint8_t {
@@ -29,6 +33,9 @@ using replay_demand = std::function<bool(replay_moment)>;
 /// after a page, it moves to a small pool, where it goes to the end of the queue every second. A
 /// closing shard cannot wait for that queue, so there a long replay is cancelled, or returns to the
 /// large pool.
+///
+/// If its end is far away, the senders get their requests back, and learn
+/// the expected wait. The replay keeps its place in the queue.
 ///
 /// Invariant: a replay holds no place while it waits for another one.
 ///
@@ -52,6 +59,9 @@ class replay_turn {
   enum class lane : std::uint8_t { ordinary, throttled, before_hand_off };
 
   [[nodiscard]] task<void> queue_as_long();
+  void end_turn() noexcept;
+  /// Tells the shard actor how long the rest will take, by the pace of the turns so far.
+  void estimate_work(std::uint64_t remaining_records) noexcept;
   /// By its progress so far, including the waits for a place.
   [[nodiscard]] bool is_slow(std::uint64_t remaining_records) const noexcept;
   [[nodiscard]] bool is_shard_closing() const noexcept;
@@ -61,7 +71,9 @@ class replay_turn {
   const storage_places* places_;
   const replay_demand* is_needed_;
   place_pool::place place_;
-  duration turn_ends_at_;
+  std::shared_ptr<ask_queue> asks_;  // the mailbox may have no ask left that leads to it
+  std::optional<duration> turn_began_at_;
+  duration in_ended_turns_;
   duration long_since_;
   std::uint64_t long_records_ = 0;  // that remained at that time
   lane lane_ = lane::ordinary;

@@ -9,6 +9,7 @@
 
 namespace casty::detail {
 
+class replay_line;
 struct entity_meter;
 
 /// The limits of a type on this node, as one shard sees them.
@@ -19,6 +20,7 @@ struct storage_places {
   place_pool* large_snapshots;
   std::uint32_t shard;
   entity_meter* meter;
+  replay_line* line;  // of `long_replays`
 };
 
 /// Lets a coroutine of an actor await a place. The wait has no timeout, because other places are

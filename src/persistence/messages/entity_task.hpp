@@ -100,8 +100,11 @@ struct attempt_task {
   std::uint64_t process = 0;  // of the runner: see `wake_host::process`
 };
 
+/// The entity takes its state from the `rebuilt_snapshot` of its type, and saves a snapshot.
+struct rebuild_task {};
+
 using entity_task =
     std::variant<delivery_task, receipt_task, erasure_task, wake_up_task, publication_task,
-                 operator_task, turn_task, outcome_task, attempt_task>;
+                 operator_task, turn_task, outcome_task, attempt_task, rebuild_task>;
 
 }  // namespace casty::detail

@@ -1,6 +1,7 @@
 #include "persistence/messages/serve_task.hpp"
 
 #include <string>
+#include <utility>
 
 #include "core/error_detail.hpp"
 #include "persistence/entities/call_notes.hpp"
@@ -67,6 +68,20 @@ task<void> take_order(entity_state& state, command_batch& batch, const open_task
                                : carry_out_order(state, batch, posted);
 }
 
+// An entity that has started for this task has the state already. After an erasure, it needs none.
+task<void> take_rebuilt_state(entity_state& state, command_batch& batch, const open_task& posted) {
+  if (!state.is_rebuilt()) {
+    state.log().close();
+    co_await batch.make_current();
+  }
+  call_result reply{.has_existed = state.is_rebuilt()};
+  if (state.is_rebuilt()) {
+    auto saving = state.save_rebuilt();
+    reply.failure = co_await saving;
+  }
+  posted.reply_to.tell(std::move(reply));
+}
+
 task<behavior_base> serve_at_once(entity_state& state, command_batch& batch,
                                   const open_task& posted) {
   if (!state.is_current() || (!posted.is<receipt_task>() && batch.is_open())) {
@@ -74,6 +89,7 @@ task<behavior_base> serve_at_once(entity_state& state, command_batch& batch,
   }
   auto serving = posted.is<receipt_task>()   ? take_receipt(state, batch, posted)
                  : posted.is<erasure_task>() ? take_erasure(state, batch, posted)
+                 : posted.is<rebuild_task>() ? take_rebuilt_state(state, batch, posted)
                                              : take_order(state, batch, posted);
   co_await serving;
   co_return behavior_base(outcome::same);
@@ -84,7 +100,7 @@ task<behavior_base> serve_at_once(entity_state& state, command_batch& batch,
 task<behavior_base> serve_task(entity_state& state, command_batch& batch, work_queue& queue,
                                const work_queue::task_ptr& posted) {
   end_request(state.log().actor());
-  if (posted != nullptr && posted->is<receipt_task, erasure_task, operator_task>()) {
+  if (posted != nullptr && posted->is<receipt_task, erasure_task, operator_task, rebuild_task>()) {
     return serve_at_once(state, batch, *posted);
   }
   if (posted != nullptr && posted->is<attempt_task>()) {

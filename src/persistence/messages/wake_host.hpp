@@ -133,6 +133,12 @@ class wake_host {
   /// The entity has no state any more, and may stop.
   virtual void erased(const actor_handle& entity) const = 0;
 
+  // For the walk of the type: see snapshot_walk.hpp.
+  /// An entity is about to save a default snapshot.
+  virtual void note_cache() const = 0;
+  /// This entity has started from a discarded snapshot.
+  virtual void request_walk(const std::string& id) const = 0;
+
  protected:
   ~wake_host() = default;
 };

@@ -38,6 +38,16 @@ class ask_queue {
     return waiting_.load(std::memory_order_relaxed);
   }
 
+  /// See `replay_line`; 0 unless the entity waits for a turn of a long replay.
+  [[nodiscard]] std::uint64_t replay_ticket() const noexcept {
+    return replay_ticket_.load(std::memory_order_relaxed);
+  }
+
+  /// The time that such a replay still needs within its turns; 0 if that is unknown.
+  [[nodiscard]] duration replay_work() const noexcept {
+    return duration::nanoseconds(replay_work_ns_.load(std::memory_order_relaxed));
+  }
+
   /// @thread  Any.
   void note_left() noexcept;
   /// The failure for a refused attempt of `exactly_once`. Its sender repeats `unavailable`: the
@@ -49,6 +59,12 @@ class ask_queue {
   // For the entity. It recovers at first.
   void begin_storage_wait(duration now, bool is_recovery) noexcept;
   void end_storage_wait(duration now) noexcept;
+  void set_replay_ticket(std::uint64_t ticket) noexcept {
+    replay_ticket_.store(ticket, std::memory_order_relaxed);
+  }
+  void set_replay_work(duration work) noexcept {
+    replay_work_ns_.store(work.count(), std::memory_order_relaxed);
+  }
 
  private:
   /// Asks that were added at about the same time.
@@ -75,6 +91,8 @@ class ask_queue {
   std::unique_ptr<backlog> backlog_;
   std::uint64_t added_ = 0;
   std::atomic<std::uint64_t> waiting_ = 0;
+  std::atomic<std::uint64_t> replay_ticket_ = 0;
+  std::atomic<std::int64_t> replay_work_ns_ = 0;
   std::atomic<bool> is_recovering_ = true;
   std::atomic<std::int64_t> in_storage_since_;  // INT64_MAX: it does not wait
   std::atomic<std::int64_t> catches_up_until_ = 0;

@@ -119,7 +119,11 @@ bool deliver_to_borrower(worker& routing, envelope* message) noexcept {
 void idle_routing_actor::post_through_inbox(envelope* message) noexcept {
   const cell* const receiver = message->actor;
   const bool is_urgent = message->kind == envelope_kind::urgent;
-  send_watch::note(message);
+  if (!send_watch::admits(message)) {
+    release();
+    discard_unsent(message);
+    return;
+  }
   attach_trace(message);
   if (home_of(receiver) == sender_->inbox || load(receiver->generation) != message->generation) {
     const actor_handle to{message->actor, message->generation, 0};

@@ -1,6 +1,7 @@
 // Requests with an id: their way through the mailbox, and the delivery of the id to the actor.
 #include "casty/core/detail/identified_request.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "casty/core/detail/ask_state.hpp"
@@ -217,6 +218,41 @@ bool return_requests(cell* entity, repetition_test is_repeated) noexcept {
     discard_unhandled(entity, queued);
   }
   return true;
+}
+
+void return_requests_for_replay(cell* entity, duration wait) noexcept {
+  const auto may_return = [](envelope* each) {
+    return is_returnable(each, nullptr) && carried_by(each)->request.ask != nullptr;
+  };
+  bool must_stay = current_request(entity).ask != nullptr;
+  (void)entity->mail.take_first([&](envelope* each) {
+    must_stay = must_stay || !(is_part_of_hand_off(each) || may_return(each));
+    return false;
+  });
+  while (envelope* const queued = must_stay ? nullptr : entity->mail.take_first(may_return)) {
+    fail_for_replay(carried_by(queued)->request.ask, wait);
+    discard_unhandled(entity, queued);
+  }
+}
+
+void fail_for_replay(const ask_state* attempt, duration wait) noexcept {
+  const auto seconds = static_cast<std::uint32_t>(
+      std::min<std::int64_t>(wait.count() / duration::seconds(1).count(), UINT32_MAX));
+  fail_ask(attempt, errc::unavailable,
+           {.cause = failure_cause::long_replay, .retry_after_seconds = seconds},
+           "it waits for its turn to replay a long history");
+}
+
+// The entity keeps the queue only from its first ask on, which follows its first recovery.
+std::shared_ptr<ask_queue> ask_queue_of(cell* entity) noexcept {
+  std::shared_ptr<ask_queue> found = entity->rare->asks;
+  (void)entity->mail.take_first([&found](envelope* each) {
+    if (const identified_message* const carried = carried_by(each); carried != nullptr && !found) {
+      found = carried->queue;
+    }
+    return false;
+  });
+  return found;
 }
 
 envelope* unwrap_identified(cell* actor, envelope* queued) {

@@ -53,6 +53,12 @@ using repetition_test = bool (*)(envelope* message) noexcept;
 ///
 /// @param is_repeated  Null: only requests with an id are returned.
 [[nodiscard]] bool return_requests(cell* entity, repetition_test is_repeated = nullptr) noexcept;
+/// The same for an entity that must wait for its turn to replay, unless it has begun a command.
+void return_requests_for_replay(cell* entity, duration wait) noexcept;
+/// Fails an attempt with the cause `long_replay`.
+void fail_for_replay(const ask_state* attempt, duration wait) noexcept;
+/// Null unless the shard has sent this entity an ask, and the type has `wait_max`.
+[[nodiscard]] std::shared_ptr<ask_queue> ask_queue_of(cell* entity) noexcept;
 
 /// Returns the message, and gives its id to the actor. Null if the actor does not remember
 /// requests; then the request has failed.

@@ -171,7 +171,13 @@ struct hosted_meter {
   std::string type;  // constant, like the size of `calls`
   std::deque<call_meter> calls;
   std::atomic<std::uint64_t> failed_commands = 0;
-  std::atomic<std::uint64_t> stale_snapshots = 0;  // see `snapshot_sample`
+  // See snapshot_walk.hpp.
+  std::atomic<std::int64_t> unwalked_shards = 0;
+  std::atomic<std::uint64_t> walked_entities = 0;
+  std::atomic<std::uint64_t> stale_snapshots = 0;  // that were only reported
+  std::atomic<std::uint64_t> corrected_snapshots = 0;
+  std::atomic<std::uint64_t> unrepeatable_replays = 0;
+  std::atomic<bool> walk_awaits_version = false;
   log_limit log;
 };
 
@@ -208,8 +214,7 @@ struct system_measures {
   log_limit lost_work_log;
   log_limit lost_failure_log;
   log_limit twin_log;
-  locked<std::set<const void*>> unproven_states;            // the types that were logged
-  locked<std::map<std::string, unsigned>> snapshot_checks;  // counts, by the check and the type
+  locked<std::set<const void*>> unproven_states;  // the types that were logged
   stuck_reasons stuck_work;
   log_limit refusal_log;                      // of commands beyond a limit of stored messages
   locked<std::set<const void*>> newer_types;  // the labels of stored types that were logged

@@ -2,6 +2,7 @@
 /// `send_watch`: notices a message that is sent by code which should send none.
 #pragma once
 
+#include <cstdint>
 #include <utility>
 
 #include "casty/core/detail/envelope.hpp"
@@ -13,8 +14,12 @@ namespace casty::detail {
 /// sends pay nothing. It must not span a `co_await`.
 class send_watch {
  public:
-  send_watch() noexcept
-      : outer_(std::exchange(current, this)), direct_(std::exchange(direct_inbox, no_inbox())) {}
+  enum class effect : std::uint8_t { notes, discards };
+
+  explicit send_watch(effect chosen = effect::notes) noexcept
+      : outer_(std::exchange(current, this)),
+        direct_(std::exchange(direct_inbox, no_inbox())),
+        effect_(chosen) {}
   send_watch(const send_watch&) = delete;
   send_watch& operator=(const send_watch&) = delete;
   ~send_watch() {
@@ -27,11 +32,16 @@ class send_watch {
   /// The type of the first message; null if none was sent.
   [[nodiscard]] const message_operations* first_sent() const noexcept { return first_sent_; }
 
-  static void note(const envelope* message) noexcept {
-    if (current != nullptr && current->first_sent_ == nullptr &&
-        (message->kind == envelope_kind::message || message->kind == envelope_kind::urgent)) {
+  /// False if the caller must pass the message to `discard_unsent`.
+  [[nodiscard]] static bool admits(const envelope* message) noexcept {
+    if (current == nullptr ||
+        (message->kind != envelope_kind::message && message->kind != envelope_kind::urgent)) {
+      return true;
+    }
+    if (current->first_sent_ == nullptr) {
       current->first_sent_ = message->operations;
     }
+    return current->effect_ == effect::notes;
   }
 
   /// Hides the sends of a hook that the watched code calls, such as the one for log lines.
@@ -60,6 +70,10 @@ class send_watch {
   send_watch* outer_;
   const worker_inbox* direct_;
   const message_operations* first_sent_ = nullptr;
+  effect effect_;
 };
+
+/// Destroys a message without a dead letter, and returns the permit that its sender has taken.
+void discard_unsent(envelope* message) noexcept;
 
 }  // namespace casty::detail

@@ -21,7 +21,7 @@ using worker_list = std::vector<detail::worker*>;
 
 // A gauge, because a node finds them at its start, and a rate would miss those before a scrape.
 constexpr detail::metric_info stale_snapshots_metric{
-    "stale_snapshots", "Sampled snapshots that did not match their events."};
+    "stale_snapshots", "Snapshots that the walk could not confirm or correct."};
 
 double seconds_of(std::uint64_t nanoseconds) { return static_cast<double>(nanoseconds) / 1e9; }
 
@@ -196,6 +196,12 @@ void add_hosted_metrics(metric_list& to, const detail::system_measures& measures
     to.add({"commands_failed_total", "Commands of hosted entities whose handler has thrown."},
            {{"entity_type", type}}, each->failed_commands);
     to.add(stale_snapshots_metric, {{"entity_type", type}}, each->stale_snapshots);
+    to.add({"walk_shards_left", "Shards whose snapshots the walk has yet to check."},
+           {{"entity_type", type}}, each->unwalked_shards);
+    to.add({"walk_entities_total", "Entities that the walk has visited."}, {{"entity_type", type}},
+           each->walked_entities);
+    to.add({"walk_corrections_total", "States that the walk has corrected."},
+           {{"entity_type", type}}, each->corrected_snapshots);
     for (const detail::call_meter& call : each->calls) {
       const metric_labels labels{{"entity_type", type}, {"call", call.name}};
       to.add({"calls_open", "Calls to the outside that wait for a reply."}, labels, call.open);

@@ -72,6 +72,7 @@ struct task_encoder {
   record operator()(const detail::receipt_task& /*local*/) const { return {}; }
   record operator()(const detail::wake_up_task& /*local*/) const { return {}; }
   record operator()(const detail::turn_task& /*local*/) const { return {}; }
+  record operator()(const detail::rebuild_task& /*local*/) const { return {}; }
 };
 
 // The entity refuses an empty action, like any unknown one.

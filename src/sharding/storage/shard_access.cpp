@@ -38,7 +38,8 @@ shard_access::shard_access(std::shared_ptr<type_storage> type, std::uint32_t sha
               &type_->limits().writes,
               &type_->limits().large_snapshots,
               shard,
-              &type_->limits().meter()},
+              &type_->limits().meter(),
+              &type_->limits().long_replay_line},
       descendants_place_(*this),
       fenced_place_(*this, *token) {
   if (const auto stream = type_->shards().stream_of(shard, *token)) {
@@ -119,6 +120,7 @@ void shard_access::apply(const part_status& status) const {
   const bool opens = has(storage_limit::closed) && !is_closed;
   if (std::exchange(status_, status) != status) {
     type_->projections().wake(part());
+    type_->walk().wake();
   }
   set_limits(storage_limit::paused, status.is_paused);  // before the shard opens
   set_limits(storage_limit::frozen, is_frozen);
@@ -155,6 +157,7 @@ void shard_access::when_open(reply_to<journal_status> done) const {
 }
 
 void shard_access::token_retired() const {
+  type_->walk().wake();
   const std::lock_guard lock(mutex_);
   end_waits();
 }

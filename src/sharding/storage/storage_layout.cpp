@@ -64,6 +64,10 @@ std::string storage_layout::wake_layout_entity() const {
   return std::string(wake_prefix) + system + '/' + type + ":num_shards";
 }
 
+std::string storage_layout::walk_entity(std::uint32_t shard) const {
+  return "casty.walk/" + place_of(*this, shard);
+}
+
 std::string storage_layout::offset_entity(const std::string& projection, std::uint32_t part) const {
   return projection_list_entity(part) + '/' + projection;
 }

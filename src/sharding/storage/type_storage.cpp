@@ -108,6 +108,7 @@ void type_storage::spawn(clustered_actor_system& node, const replication::shard_
 
 void type_storage::stop() const {
   shards_->stop();
+  walk_->stop();
   for (const detail::actor_handle& each : {reader_, server_}) {
     if (each.actor != nullptr) {
       detail::request_stop(each);
@@ -220,6 +221,7 @@ void type_storage::adopt(std::uint32_t shard, const std::shared_ptr<detail::shar
   if (awaits_import()) {
     read_status(token, ignored);
   }
+  walk_->wake();
 }
 
 token_ptr type_storage::token_of(std::uint32_t shard) const {

@@ -16,6 +16,7 @@
 #include "cluster/services/node_services.hpp"
 #include "sharding/storage/shard_storage.hpp"
 #include "sharding/type_limits.hpp"
+#include "sharding/walk/walk_signals.hpp"
 #include "wire/fixed_name.hpp"
 
 namespace casty::sharding {
@@ -59,6 +60,7 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   [[nodiscard]] type_projections& projections() const noexcept { return *running_projections_; }
   [[nodiscard]] shard_storage& shards() const noexcept { return *shards_; }
   [[nodiscard]] type_limits& limits() const noexcept { return *limits_; }
+  [[nodiscard]] walk_signals& walk() const noexcept { return *walk_; }
   [[nodiscard]] const storage_layout& layout() const noexcept { return layout_; }
   [[nodiscard]] const cluster::node_services& services() const noexcept { return *services_; }
   /// Whether a shard opens only with `part_status::is_released`.
@@ -124,6 +126,7 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   storage_layout layout_;
   bool checks_prefix_;
   std::unique_ptr<type_limits> limits_;
+  std::unique_ptr<walk_signals> walk_ = std::make_unique<walk_signals>();
   std::atomic<bool> has_other_journal_ = false;
   std::atomic<bool> has_stray_descendants_ = false;
   std::atomic<bool> has_unprefixed_ = false;

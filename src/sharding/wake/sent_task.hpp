@@ -8,7 +8,7 @@
 
 namespace casty::sharding {
 
-/// Returns nothing for a task that never leaves its node: a wake-up, a receipt or a turn.
+/// Returns nothing for a task that never leaves its node, such as a wake-up or a receipt.
 [[nodiscard]] std::optional<detail::stored_message> task_for_peer(const detail::entity_task& task);
 
 /// Skips the fields that a later release has added. Returns nothing if the bytes are invalid, or if

@@ -137,6 +137,14 @@ void shard_wakes::prepare_erasure(const actor_handle& entity, std::uint64_t eras
        }));
 }
 
+void shard_wakes::note_cache() const {
+  if (!has_saved_cache_ && !has_saved_cache_.exchange(true)) {
+    type_->walk().wake();
+  }
+}
+
+void shard_wakes::request_walk(const std::string& id) const { type_->walk().request(id); }
+
 void shard_wakes::review_erasure(const actor_handle& entity) const {
   const detail::trace_switch untraced;
   tell(shard_actor_, runner_event([entity](shard_runner& runner) {

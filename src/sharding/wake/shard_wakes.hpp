@@ -21,6 +21,8 @@ class shard_wakes final : public detail::wake_host {
               const detail::actor_handle& shard_actor) noexcept;
 
   void restart_backoff(detail::wall_ms now) const noexcept { backoff_since_ = now; }
+  /// Whether an entity has saved a default snapshot under this token.
+  [[nodiscard]] bool has_saved_cache() const noexcept { return has_saved_cache_; }
 
   void check_journal(const journal& own) const override;
   [[nodiscard]] bool may_lose_commits() const noexcept override;
@@ -50,6 +52,8 @@ class shard_wakes final : public detail::wake_host {
                        reply_to<journal_status> done) const override;
   void review_erasure(const detail::actor_handle& entity) const override;
   void erased(const detail::actor_handle& entity) const override;
+  void note_cache() const override;
+  void request_walk(const std::string& id) const override;
 
  private:
   const type_storage* type_;
@@ -57,6 +61,7 @@ class shard_wakes final : public detail::wake_host {
   detail::actor_handle shard_actor_;
   detail::wall_ms owned_since_;
   mutable std::atomic<detail::wall_ms> backoff_since_ = owned_since_;
+  mutable std::atomic<bool> has_saved_cache_ = false;
 };
 
 }  // namespace casty::sharding

@@ -81,10 +81,11 @@ class task_parcel final : public shard_parcel {
       task_->fail(errc::timeout);
       return;
     }
-    const bool is_dumped = order() != nullptr && order()->reads_state();
+    const bool is_visit =
+        task_->is<detail::rebuild_task>() || (order() != nullptr && order()->reads_state());
     is_publication() ? post_publication(entity, *task_, sealers_)
                      : detail::post_task(entity, std::move(task_));
-    if (is_dumped) {  // otherwise a dump would load all entities into memory
+    if (is_visit) {  // otherwise a walk or a dump would load all entities into memory
       detail::post_marker(entity, [to = shard_actor_, id = entity_](std::uint32_t /*failures*/) {
         tell(to, event_for(&shard::passivate_unused, id));
       });

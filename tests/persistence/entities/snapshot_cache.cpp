@@ -1,7 +1,9 @@
-// The labels and samples of default snapshots, for states that are hard to compare.
+// The labels of default snapshots, and their check by the walk, for states that are hard to
+// compare.
 #include "persistence/entities/snapshot_cache.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <memory>
 #include <queue>
@@ -17,6 +19,7 @@
 
 #include "casty/persistence.hpp"
 #include "casty/testkit/test_system.hpp"
+#include "support/recorded_log.hpp"
 #include "testkit/stored_records.hpp"
 
 namespace snapshot_cache_test {
@@ -43,9 +46,11 @@ struct casty::schema<snapshot_cache_test::AddedLater> {
 namespace snapshot_cache_test {
 
 struct Add {
-  std::int32_t events;  // a negative number erases the entity
-  casty::reply_to<casty::done> reply_to;
+  std::int32_t events;                     // a negative number erases the entity
+  casty::reply_to<std::int32_t> reply_to;  // the credits before these events
 };
+constexpr casty::entity_type<Add> mixtures("mixtures");
+
 struct Job {
   std::int32_t number = 0;
 
@@ -56,40 +61,74 @@ struct Mixed {
   std::unordered_multimap<std::int32_t, std::shared_ptr<Job>> by_digit = {};
   std::shared_ptr<Job> last = {};
   std::priority_queue<Job> jobs = {};
+  std::int32_t debits = 0;
+  std::int32_t credits = 0;
 
   template <class Archive>
   void serialize(Archive& archive) {
-    archive(mean, by_digit, last, jobs);
+    archive(mean, by_digit, last, jobs, debits, credits);
   }
 };
 
 struct program {
-  // Each call stands for one process.
-  template <class Event = Added>
-  void run(std::int32_t events, const std::string& id = "a") {
+  template <class Event>
+  [[nodiscard]] auto entity() {
     const auto apply = [this](Mixed& state, const Event& e) {
       ++applied;
+      ++(is_credit ? state.credits : state.debits);
       state.last = std::make_shared<Job>(Job{e.number * factor});
       state.by_digit.emplace(e.number % 10, state.last);
       if (has_heap) {
         state.jobs.push(*state.last);
       }
     };
-    const auto decide = [](casty::entity_context<Add, Event>& ctx, const Add& m) {
+    const auto decide = [](casty::entity_context<Add, Event>& ctx, const Mixed& state,
+                           const Add& m) {
       if (m.events < 0) {
         ctx.erase();
       }
       for (std::int32_t each = 0; each < m.events; ++each) {
         ctx.persist(Event{each});
       }
+      return state.credits;
     };
-    const auto record = [this](const casty::log_line& line) { log += line.text; };
-    applied = 0;
-    casty::testkit::test_system system(1, {.log = casty::log_level::warning, .log_to = record});
-    const auto entity = casty::behaviors::entity(initial, casty::on_event<Event>(apply),
-                                                 casty::on_command<Add>(decide));
-    (void)system.ask<Add>(system.spawn(entity.stored_in(journal, id)), events).get();
+    return casty::behaviors::entity(initial, casty::on_event<Event>(apply),
+                                    casty::on_command<Add>(decide));
+  }
+
+  // Each call stands for one process.
+  void run_alone(std::int32_t events, const std::string& id) {
+    casty::testkit::test_system system(1);
+    (void)system.ask<Add>(system.spawn(entity<Added>().stored_in(journal, id)), events).get();
     system.drain();
+  }
+
+  void run_hosted(const std::function<void()>& scenario) {
+    casty::simulation::options options{.nodes = 1, .length = {}};
+    options.node.edition = edition;
+    options.node.data_dir = "data";
+    options.node.storage = "sqlite:events";
+    const auto host = [this](casty::simulation::node& node) {
+      const casty::entity_options hosted{.num_shards = 1, .replay_version = "1"};
+      (void)(is_later ? node.system().host(mixtures, entity<AddedLater>(), hosted)
+                      : node.system().host(mixtures, entity<Added>(), hosted));
+      node.system().started();
+    };
+    (void)casty::simulation::run(log.with(options), host, [&](casty::simulation::cluster& c) {
+      cluster = &c;
+      scenario();
+    });
+  }
+  // A new version handles the command, and then has time for its walk.
+  std::int32_t deploy(std::int32_t events) {
+    casty::simulation::node& node = (*cluster)[0];
+    node.stop();
+    node.set_version(std::to_string(node.starts()));
+    node.start();
+    applied = 0;
+    const std::int32_t credits = node.system().ask<Add>(mixtures["a"], events).get();
+    cluster->run_for(casty::duration::seconds(30));
+    return credits;
   }
 
   [[nodiscard]] casty::stored_type label_of_snapshot(const std::string& id) const {
@@ -103,65 +142,95 @@ struct program {
   Mixed initial;
   std::int32_t factor = 1;
   bool has_heap = false;
+  bool is_later = false;
+  bool is_credit = false;
+  std::uint32_t edition = 0;
   int applied = 0;
-  std::string log;
+  support::recorded_log log;
+  casty::simulation::cluster* cluster = nullptr;
 };
 
-TEST_CASE("persistence/entities/snapshot_cache: a sample reports only a changed handler") {
+TEST_CASE("persistence/entities/snapshot_cache: the walk reports only a changed handler") {
   program p;
+  bool is_erased = false;
   SUBCASE("NaN, shared objects and a multimap") {}
   SUBCASE("a heap with equal priorities") { p.has_heap = true; }
-  SUBCASE("after an erasure") {
-    p.run(150);
-    p.run(-1);
-  }
-  for (const std::int32_t events : {150, 200, 250, 0}) {
-    p.run(events);
-  }
-  CHECK(p.applied == 600);
-  CHECK(p.log.empty());
+  SUBCASE("after an erasure") { is_erased = true; }
+  p.run_hosted([&] {
+    if (is_erased) {
+      p.deploy(150);
+      p.deploy(-1);
+    }
+    for (const std::int32_t events : {150, 200, 250, 0}) {
+      p.deploy(events);
+    }
+    CHECK(p.applied == 600);
+    CHECK(p.log.count("snapshot") == 0);
 
-  p.factor = 2;
-  p.run(0);
+    p.factor = 2;
+    p.deploy(0);
 
-  CHECK(p.log.starts_with("a snapshot does not match its events"));
+    CHECK(p.log.count("a snapshot does not match its events") == 1);
+  });
 }
 
-TEST_CASE("persistence/entities/snapshot_cache: a sample ignores the events of a later program") {
+TEST_CASE("persistence/entities/snapshot_cache: a heap does not hide two swapped values") {
   program p;
-  p.factor = 2;
-  p.run<AddedLater>(150);
+  p.has_heap = true;
+  p.edition = 2027;
+  p.run_hosted([&] {
+    p.deploy(150);
+    p.is_credit = true;
 
-  p.factor = 1;
-  p.run(0);
+    p.deploy(0);
 
-  CHECK(p.applied == 150);
-  CHECK(p.log.empty());
+    CHECK(p.deploy(0) == 150);
+  });
+}
+
+TEST_CASE("persistence/entities/snapshot_cache: the walk ignores the events of a later program") {
+  program p;
+  p.run_hosted([&] {
+    p.factor = 2;
+    p.is_later = true;
+    p.deploy(150);
+
+    p.factor = 1;
+    p.is_later = false;
+    p.deploy(0);
+
+    CHECK(p.applied == 150);
+    CHECK(p.log.count("does not match") == 0);
+  });
 }
 
 TEST_CASE(
     "persistence/entities/snapshot_cache: single actors share a label, whatever their state") {
   program p;
-  p.run(150, "a");
+  p.run_alone(150, "a");
   p.initial.mean = 1;
-  p.run(150, "b");
+  p.run_alone(150, "b");
 
   CHECK(p.label_of_snapshot("a") == p.label_of_snapshot("b"));
 }
 
 template <class State>
-std::string label_with_version(const State& initial) {
+std::string label_with_version(const State& initial,
+                               const casty::detail::handler_versions& versions = {
+                                   .replay = "1", .is_hosted = true}) {
   casty::detail::entity_code code{};
   code.codec = &casty::detail::codec_of_state<State>;
   code.names = {&casty::wire::detail::as_named<State>, 1};
   code.untyped_initial_state = &initial;
-  const auto type = casty::detail::cache_label(code, {.replay = "1", .is_hosted = true});
+  const auto type = casty::detail::cache_label(code, versions);
   return std::string(type.label().name);
 }
 
 // Another hash would make all entities replay their events after an upgrade of casty.
-TEST_CASE("persistence/entities/snapshot_cache: the label of a replay_version never changes") {
+TEST_CASE("persistence/entities/snapshot_cache: a label that outlasts builds never changes") {
   CHECK(label_with_version(Added{7}) == "casty.cache/7303b367c25d1a30/cache.added");
+  CHECK(label_with_version(Added{7}, {.is_hosted = true, .is_corrected = true}) ==
+        "casty.cache/18c944c5bb5f1001/cache.added");
 }
 
 struct Totals {

@@ -4,7 +4,6 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <stdexcept>
 #include <string>
 #include <unordered_map>
 
@@ -34,8 +33,6 @@ struct Board {
 };
 constexpr casty::entity_type<Score> boards("boards");
 
-constexpr std::string_view stale = "does not match its events";
-
 // One node. A deployment starts it again with the present values of the fields.
 struct game {
   void run(const std::function<void()>& scenario) {
@@ -53,9 +50,6 @@ struct game {
 
   void host(simulation::node& started) {
     const auto apply = [this](Board& board, const Scored& e) {
-      if (rate == 0) {
-        throw std::runtime_error("no rate");
-      }
       ++applied;
       board.points += rate;
       ++board.by_player[e.player];
@@ -157,38 +151,6 @@ TEST_CASE("persistence/entities/snapshot_checks: another initial state discards 
 
     CHECK(g.points() == 3005);
   });
-}
-
-TEST_CASE("persistence/entities/snapshot_checks: eight samples find a forgotten version") {
-  for (const std::int64_t rate : {1, 2}) {
-    game g;
-    g.run([&] {
-      for (int id = 0; id < 12; ++id) {
-        g.score(200, std::to_string(id));
-      }
-      g.rate = rate;
-      g.deploy();
-
-      for (int id = 0; id < 12; ++id) {
-        CHECK(g.points(std::to_string(id)) == 200);
-      }
-      CHECK(g.applied == 8 * 200);
-    });
-    CHECK(g.log.count(stale) == (rate == 1 ? 0 : 1));
-  }
-}
-
-TEST_CASE("persistence/entities/snapshot_checks: a sample that throws does not fail the start") {
-  game g;
-  g.run([&] {
-    g.score(200);
-    g.rate = 0;
-    g.deploy();
-
-    CHECK(g.points() == 200);
-  });
-  CHECK(g.log.count("before a snapshot cannot be replayed") == 1);
-  CHECK(g.log.count(stale) == 0);
 }
 
 TEST_CASE("persistence/entities/snapshot_checks: a long history without a version warns once") {

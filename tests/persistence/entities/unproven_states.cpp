@@ -9,7 +9,6 @@
 
 #include "casty/persistence.hpp"
 #include "casty/testkit/test_system.hpp"
-#include "support/snapshot_samples.hpp"
 
 namespace unproven_states_test {
 
@@ -82,7 +81,6 @@ restart after_restart(const std::optional<casty::snapshot_policy>& snapshots = {
     seen.warnings.emplace_back(line.text);
   };
   casty::testkit::test_system system(1, {.log = casty::log_level::warning, .log_to = record});
-  support::use_up_samples<State>(system, "");
   for (const char* const id : {"coffee", "tea"}) {
     seen.best = system.ask<Offer>(system.spawn(book.stored_in(journal, id, snapshots)), 0).get();
   }

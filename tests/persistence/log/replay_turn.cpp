@@ -60,6 +60,7 @@ struct old_tills {
   void run(const std::function<void(simulation::cluster&)>& scenario) {
     t.world.keeps_entries = false;
     t.hosted.num_shards = 12;
+    t.hosted.walk_share = 0;  // the tests count the events that entities replay
     t.program = [this](simulation::node& node) {
       casty::entity_options options = t.hosted;
       options.journal = std::make_shared<queued_loads>(shared, node, loads);
@@ -199,20 +200,47 @@ TEST_CASE("persistence/log/replay_turn: a replay that outlasts passivate_after l
   });
 }
 
-TEST_CASE("persistence/log/replay_turn: a sample gives up if the storage is slow") {
+TEST_CASE("persistence/log/replay_turn: a request is refused at once if its deadline is too near") {
   old_tills o;
-  o.t.hosted.passivate_after = 2s;
   o.run([&](simulation::cluster& c) {
-    o.read_old(8, 900);
-    c.run_for(20s);
-    o.cents.clear();
+    o.read_old(300, 500);
+    c.run_for(15s);
+    const auto waits = [&](int id) { return !o.cents.contains(std::to_string(id)); };
+    int waiting = 0;
+    int refused = 0;
 
-    for (int each = 0; each < 8; ++each) {
-      o.read(std::to_string(each));
+    for (int id = 0; id < 300; ++id) {
+      waiting += waits(id) ? 1 : 0;
+      c[3].system()
+          .ask<Read>(tills[std::to_string(id)].exactly_once(5s))
+          .then([&refused](const casty::result<Books>& reply) {
+            refused += !reply && reply.error() == casty::errc::overloaded ? 1 : 0;
+          });
     }
-    c.run_for(1500ms);
+    c.run_for(200ms);
+    CHECK(refused > waiting / 2);
 
-    CHECK(o.replies_with(900) == 8);
+    c.run_for(134s);
+    CHECK(refused < waiting);  // the next turns of the others were near enough
+    CHECK(o.replies_with(500) > 200);
+    CHECK(o.replies_with(-1) == 0);
+  });
+}
+
+TEST_CASE("persistence/log/replay_turn: the length of its own replay also refuses a request") {
+  old_tills o;
+  o.run([&](simulation::cluster& c) {
+    o.read_old(1, 60'000);  // it takes a minute
+    c.run_for(3s);
+    const duration began = c.now();
+
+    const casty::result<Books> reply = c[3].system().ask<Read>(tills["0"]).wait();
+
+    REQUIRE_FALSE(reply);
+    CHECK(reply.error() == casty::errc::overloaded);
+    CHECK(c.now() - began < 1s);
+    c.run_for(80s);
+    CHECK(o.replies_with(60'000) == 1);
   });
 }
 

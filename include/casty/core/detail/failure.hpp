@@ -17,6 +17,7 @@ enum class failure_cause : std::uint8_t {
   stale_request,  ///< likewise, but no attempt with this number was applied
   /// The program has chosen the code, so casty draws no conclusion from it, and does not retry.
   given,
+  long_replay,  ///< the entity waits for its turn to replay, and has not taken this attempt
 };
 
 /// The code of an error does not have these facts, because programs test for the present codes. For
@@ -25,7 +26,7 @@ struct failure_facts {
   failure_cause cause = failure_cause::none;
   /// The request has certainly had no effect. Only code that holds the refused ask itself sets it.
   bool is_unapplied = false;
-  std::uint32_t retry_after_seconds = 0;  ///< for `key_limit`; rounded down
+  std::uint32_t retry_after_seconds = 0;  ///< for `key_limit` and `long_replay`; rounded down
 
   friend bool operator==(const failure_facts&, const failure_facts&) = default;
 };

@@ -22,6 +22,7 @@
 namespace casty::detail {
 
 class performer;
+class rebuilt_snapshot;
 class stored_names;
 struct hosted_meter;
 
@@ -34,6 +35,8 @@ struct entity_code {
   std::vector<std::shared_ptr<const performer>> performers;
   std::span<const wire::detail::named_value> names;  // of the state, events, commands and calls
   const void* untyped_initial_state = nullptr;
+  /// An entity that handles no message, for a replay beside the real one. `instance` outlives it.
+  std::shared_ptr<entity_base> (*make_spare)(const entity_instance& instance, cell* self) = nullptr;
 };
 
 template <class State, class Events, class Commands, class... Calls>
@@ -56,14 +59,19 @@ struct entity_kind {
   snapshot_policy snapshots = {};
   /// The label of snapshots that are only a cache: see snapshot_cache.hpp.
   std::optional<stored_type> cache = {};
+  /// Only with `replays_in_background`: the label of states that began with a discarded snapshot.
+  std::optional<stored_type> provisional_cache = {};
+  /// See `safe_defaults`. It is false without a walk.
+  bool corrects_snapshots = false;
   /// The options leave the snapshots to casty, but the state is not proven.
   bool lacks_default_snapshots = false;
-  /// The type could have that option, so it is hosted.
+  /// The type is hosted, and each new build discards its cache.
   bool lacks_replay_version = false;
   std::shared_ptr<hosted_meter> meter = {};
   std::vector<actor_handle> runners = {};  // one for each performer
-  bool has_replay_version = false;
+  bool is_hosted = false;
   std::shared_ptr<stored_names> names = {};
+  std::shared_ptr<rebuilt_snapshot> rebuilt = {};  // null unless the type has a walk
 };
 
 struct entity_instance {
@@ -75,6 +83,10 @@ struct entity_instance {
 /// The behavior of `entity_behavior::stored_in`.
 [[nodiscard]] behavior_base stored_entity(std::shared_ptr<const entity_code> code, journal store,
                                           std::string id, std::optional<snapshot_policy> snapshots);
+
+/// Takes the entity, also if it throws. It saves each type of entity a control block of its own.
+[[nodiscard]] std::shared_ptr<entity_base> shared_entity(entity_base* made,
+                                                         void (*destroy)(entity_base*) noexcept);
 
 // For the handler that is running.
 [[nodiscard]] cell* actor_of(const entity_base& entity) noexcept;

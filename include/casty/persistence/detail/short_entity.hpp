@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <memory>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -62,6 +63,12 @@ class short_entity final
 
   [[nodiscard]] static behavior_base start(const entity_instance& instance, cell* self) {
     return detail::serve_entity(short_entity(instance, self), self, messages{});
+  }
+  [[nodiscard]] static std::shared_ptr<entity_base> make_spare(const entity_instance& instance,
+                                                               cell* self) {
+    return detail::shared_entity(new short_entity(instance, self), [](entity_base* made) noexcept {
+      delete static_cast<short_entity*>(made);
+    });
   }
 
   template <class Message>

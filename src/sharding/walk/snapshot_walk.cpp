@@ -1,0 +1,322 @@
+#include "sharding/walk/snapshot_walk.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "casty/cluster/system.hpp"
+#include "casty/sharding/detail/shard_number.hpp"
+#include "persistence/current_failure.hpp"
+#include "persistence/entities/loaded_code.hpp"
+#include "runtime/messaging/limited_log.hpp"
+#include "runtime/services/system_services.hpp"
+#include "runtime/system/own_actors.hpp"
+#include "sharding/storage/journal_calls.hpp"
+#include "sharding/walk/entity_visit.hpp"
+
+namespace casty::sharding {
+
+namespace {
+
+// After so many entities, the next shard has its turn.
+constexpr std::size_t names_a_turn = 64;
+// Also the time until the next look at members of several versions.
+constexpr duration walk_retry_delay = duration::seconds(5);
+constexpr duration request_retry_delay = duration::seconds(1);
+constexpr unsigned visit_attempts_max = 3;
+constexpr unsigned quiet_stalls_max = 12;
+
+// These failures say nothing about the entity, so the walk repeats its visit for as long as needed.
+bool is_outage(errc failure) noexcept {
+  return failure == errc::unavailable || failure == errc::timeout || failure == errc::would_block ||
+         failure == errc::full || failure == errc::conflict;
+}
+
+std::uint64_t hash_of_program(const type_storage& type, const detail::entity_kind& kind) {
+  const stored_type cache = kind.cache.value_or(kind.code->codec->type());
+  std::string text = std::to_string(detail::hash_of_loaded_code());
+  text.append(" ").append(std::to_string(type.layout().num_shards));
+  text.append(kind.corrects_snapshots ? " corrects " : " reports ");
+  text.append(cache.label().name).append(cache.label().description);
+  return wire::fingerprint_of_text(text.append(" ").append(type.services().hosting.version));
+}
+
+// The names that follow the position of one shard. In a shared journal, they belong to many shards,
+// which all advance together.
+struct name_page {
+  std::deque<std::string> open = {};
+  std::string last;
+  bool is_last = false;  // no name of the type follows
+};
+
+class snapshot_walk {
+ public:
+  snapshot_walk(const actor_context<walk_step>& ctx, const detail::shard_actors& shards,
+                const std::shared_ptr<const detail::entity_kind>& kind, std::uint64_t program,
+                double share)
+      : ctx_(ctx),
+        self_(detail::ref_access::get(ctx.self()).actor),
+        type_(storage_behind(shards)),
+        kind_(kind),
+        program_(program),
+        walks_(share != 0),
+        visitor_(self_, *type_, shards, kind, share) {}
+
+  task<behavior<walk_step>> handle() {
+    type_->walk().begin_step();
+    follow_owners();
+    visitor_.resume();
+    const bool may_visit = walks_ && has_one_version();
+    auto working = work(may_visit);
+    co_await working;
+    measure(may_visit);
+    if (const duration due = next_work(may_visit); due != duration::max()) {
+      ctx_.timers().once("step", walk_step{}, due - std::min(due, now()));
+    }
+    co_return behaviors::same;
+  }
+
+ private:
+  [[nodiscard]] duration now() const noexcept { return detail::system_of(self_)->now(); }
+  [[nodiscard]] walked_shard* shard_of(const std::string& id) {
+    const auto found = shards_.find(detail::shard_number(id, type_->layout().num_shards));
+    return found == shards_.end() ? nullptr : &found->second;
+  }
+
+  void follow_owners() {
+    for (std::uint32_t number = 0; number < type_->layout().num_shards; ++number) {
+      const token_ptr token = type_->token_of(number);
+      const auto known = shards_.find(number);
+      if (known != shards_.end() && !known->second.belongs_to(token)) {
+        shards_.erase(known);
+      }
+      if (token != nullptr) {
+        shards_.try_emplace(number, self_, *type_, number, token, now());
+      }
+    }
+  }
+
+  // Otherwise two programs would replace each other's snapshots whenever a shard moves.
+  [[nodiscard]] bool has_one_version() const {
+    const std::vector<cluster_member> members = type_->node().members();
+    return std::ranges::all_of(members, [this](const cluster_member& each) {
+      return each.version == type_->services().hosting.version;
+    });
+  }
+
+  // Entities that wait for the walk and those of the lap take turns.
+  task<void> work(bool may_visit) {
+    for (auto& [number, shard] : shards_) {
+      if (shard.storage_due_at(walks_) <= now()) {
+        auto updating = attempt(&shard, shard.update_storage(program_));
+        co_await updating;
+        co_return;
+      }
+    }
+    if (!may_visit) {
+      co_return;
+    }
+    is_turn_of_requests_ =
+        !is_turn_of_requests_ && requests_due_at_ <= now() && type_->walk().has_requests();
+    auto visiting = is_turn_of_requests_ ? visit_requested()
+                    : page_              ? continue_page()
+                                         : open_page();
+    co_await visiting;
+  }
+
+  task<void> attempt(walked_shard* shard, task<void> work) {
+    try {
+      co_await work;
+    } catch (...) {
+      postpone(*shard, detail::current_failure());
+    }
+  }
+  void postpone(walked_shard& shard, const journal_status& failure) {
+    shard.postpone(now() + walk_retry_delay);
+    shard.set_on_page(false);
+    if (shard.is_usable() && shard.count_stall() == quiet_stalls_max) {
+      detail::log_limited(*detail::system_of(self_), failure_log_, log_level::warning,
+                          "the walk makes no progress in a shard, and keeps trying",
+                          {{"type", type_->layout().type}, {"reason", failure.detail}});
+    }
+  }
+
+  // False if the visit must be repeated.
+  task<bool> visit(walked_shard* shard, std::string id) {
+    try {
+      auto visiting = visitor_.visit(shard, id);
+      if (const bool is_stale = co_await visiting; is_stale) {
+        ++shard->position().stale_snapshots;
+      }
+    } catch (...) {
+      const journal_status failure = detail::current_failure();
+      if (!shard->is_usable() || is_outage(failure.failure) ||
+          shard->count_failure() < visit_attempts_max) {
+        postpone(*shard, failure);
+        co_return false;
+      }
+      ++shard->position().stale_snapshots;
+      detail::log_limited(*detail::system_of(self_), failure_log_, log_level::warning,
+                          "the walk leaves out an entity, which keeps its snapshot",
+                          {{"entity", kind_->prefix + id}, {"reason", failure.detail}});
+    }
+    shard->reset_failures();
+    co_return true;
+  }
+
+  // The request of a shard that has moved is dropped, because the entity starts anew there.
+  task<void> visit_requested() {
+    const std::string id = type_->walk().take_request().value_or("");
+    walked_shard* const shard = shard_of(id);
+    bool has_ended = shard == nullptr;
+    if (shard != nullptr && shard->ready_at() <= now()) {
+      auto visiting = visit(shard, id);
+      has_ended = co_await visiting;
+    }
+    if (!has_ended) {
+      requests_due_at_ = now() + request_retry_delay;
+      type_->walk().request(id);
+    }
+  }
+
+  task<void> open_page() {
+    const auto by_wait = [time = now()](const auto& each) {
+      return std::pair(each.second.visit_due_at() > time, each.second.position().last_turn_ns);
+    };
+    const auto leader = std::ranges::min_element(shards_, {}, by_wait);
+    if (leader != shards_.end() && leader->second.visit_due_at() <= now()) {
+      auto listing = attempt(&leader->second, list_page(leader->first, &leader->second));
+      co_await listing;
+    }
+  }
+
+  task<void> list_page(std::uint32_t number, const walked_shard* leader) {
+    const storage_layout& layout = type_->layout();
+    const std::string& prefix = kind_->prefix;
+    const std::string first = leader->position().passed;
+    auto pausing = visitor_.pause(leader);
+    co_await pausing;
+    auto listing = list_names(self_, leader->store(), std::max(first, prefix), names_a_turn);
+    const entity_page names = co_await listing;
+    auto resting = visitor_.pause(leader);
+    co_await resting;
+    name_page page{.last = names.entities.empty() ? "" : names.entities.back()};
+    page.is_last = names.entities.empty() || !page.last.starts_with(prefix);
+    if (first.empty()) {
+      page.open.push_back(prefix);  // the list begins above the entity with the empty id
+    }
+    for (const std::string& name : names.entities) {
+      if (name.starts_with(prefix)) {  // casty's own names have no snapshot that a review accepts
+        page.open.push_back(name);
+      }
+    }
+    for (auto& [other, shard] : shards_) {
+      shard.set_on_page(other % layout.parts == number % layout.parts &&
+                        shard.visit_due_at() <= now() && shard.position().passed >= first);
+      if (shard.is_on_page()) {
+        shard.position().last_turn_ns = detail::system_of(self_)->shared_wall_time().count();
+      }
+    }
+    page_ = std::move(page);
+  }
+
+  task<void> continue_page() {
+    while (page_ && !page_->open.empty()) {
+      const std::string name = std::move(page_->open.front());
+      page_->open.pop_front();
+      const std::string id = name.substr(kind_->prefix.size());
+      walked_shard* const shard = shard_of(id);
+      if (shard == nullptr || !shard->is_on_page() || !shard->position().is_ahead(name)) {
+        continue;
+      }
+      auto visiting = visit(shard, id);
+      if (const bool has_ended = co_await visiting; has_ended && !id.empty()) {
+        has_visited_ = true;
+        shard->note_entity();
+        shard->position().pass(name);
+      }
+      co_return;
+    }
+    close_page();
+  }
+
+  void close_page() {
+    const name_page page = std::exchange(page_, std::nullopt).value_or(name_page());
+    for (auto& [number, shard] : shards_) {
+      if (shard.is_on_page()) {
+        page.is_last ? shard.position().pass_last_name() : shard.position().pass(page.last);
+        shard.set_on_page(false);
+      }
+    }
+  }
+
+  // A shard whose position is not known yet may need a lap.
+  void measure(bool may_visit) {
+    std::int64_t unwalked = 0;
+    std::uint64_t stale = 0;
+    for (const auto& [number, shard] : shards_) {
+      unwalked += walks_ && !shard.position().is_finished ? 1 : 0;
+      stale += shard.position().stale_snapshots;
+    }
+    kind_->meter->unwalked_shards = unwalked;
+    kind_->meter->stale_snapshots = stale;
+    kind_->meter->walk_awaits_version = unwalked != 0 && !may_visit;
+    if (unwalked == 0 && !shards_.empty() && std::exchange(has_visited_, false)) {
+      ctx_.log().info("the walk has checked the snapshots in all shards of this node",
+                      {{"type", type_->layout().type},
+                       {"entities_total", kind_->meter->walked_entities.load()},
+                       {"corrections_total", kind_->meter->corrected_snapshots.load()}});
+    }
+  }
+
+  [[nodiscard]] duration next_work(bool may_visit) const {
+    duration storage = duration::max();
+    duration visits = page_ ? now() : duration::max();
+    for (const auto& [number, shard] : shards_) {
+      storage = std::min(storage, shard.storage_due_at(walks_));
+      visits = std::min(visits, walks_ ? shard.visit_due_at() : duration::max());
+    }
+    if (type_->walk().has_requests()) {
+      visits = std::min(visits, requests_due_at_);
+    }
+    const bool waits = !may_visit && visits != duration::max();
+    return std::min(storage, waits ? now() + walk_retry_delay : visits);
+  }
+
+  actor_context<walk_step> ctx_;
+  detail::cell* self_;
+  std::shared_ptr<type_storage> type_;
+  std::shared_ptr<const detail::entity_kind> kind_;
+  std::uint64_t program_;
+  bool walks_;
+  entity_visitor visitor_;
+
+  std::map<std::uint32_t, walked_shard> shards_;  // that this node owns
+  std::optional<name_page> page_;
+  duration requests_due_at_;
+  bool is_turn_of_requests_ = false;
+  bool has_visited_ = false;  // since the last end of all laps
+  detail::log_limit failure_log_;
+};
+
+}  // namespace
+
+void start_walk(const detail::shard_actors& shards, std::shared_ptr<const detail::entity_kind> kind,
+                double share) {
+  const std::shared_ptr<type_storage> type = storage_behind(shards);
+  const std::uint64_t program = hash_of_program(*type, *kind);
+  auto start = [shards, kind = std::move(kind), program, share](actor_context<walk_step>& ctx) {
+    const auto walk = std::make_shared<snapshot_walk>(ctx, shards, kind, program, share);
+    return behaviors::receive<walk_step>([walk](walk_step /*step*/) { return walk->handle(); });
+  };
+  type->walk().connect(detail::ref_access::make<walk_step>(detail::spawn_own(
+      detail::services_of(type->node()), behaviors::setup<walk_step>(std::move(start)))));
+}
+
+}  // namespace casty::sharding
