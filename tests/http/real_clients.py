@@ -49,7 +49,7 @@ PYTHON = {
     "str of a timedelta": refused("span", "in units of 1 s"),
     "large int": arrives(count=2**63 - 1),
     "too large int": refused("count", f"to {2**63 - 1}"),
-    "large float": arrives(count=10**16),
+    "large float": refused("count", "probably been rounded"),
     "Decimal": refused("ratio", "expected a number"),
     "nan": refused("ratio", "NaN"),
     "None": arrives(limit=None),
