@@ -108,16 +108,21 @@ std::string pattern_of_range(integer_range range) {
 class schema_writer {
  public:
   /// For a request, which may have 64 bits as text, and may omit fields.
-  schema_writer(wire::omitted_fields omitted, bool is_strict) noexcept
-      : is_request_(true), is_strict_(is_strict), omitted_(omitted) {}
+  schema_writer(wire::omitted_fields omitted, bool is_strict, named_schemas& named) noexcept
+      : named_(&named), is_request_(true), is_strict_(is_strict), omitted_(omitted) {}
   /// For a reply.
-  explicit schema_writer(const json_options& options) noexcept
-      : int64_as_text_(options.int64_as_text) {}
+  schema_writer(const json_options& options, named_schemas& named) noexcept
+      : named_(&named), int64_as_text_(options.int64_as_text) {}
 
   [[nodiscard]] std::string of(const form& type) const {
     const std::string remark = remark_on(type);
-    return '{' + members_of(type) +
-           (remark.empty() ? "" : R"(,"description":)" + in_quotes(remark)) + '}';
+    std::string schema = '{' + members_of(type) +
+                         (remark.empty() ? "" : R"(,"description":)" + in_quotes(remark)) + '}';
+    if (type.kind == form_kind::structure || type.kind == form_kind::enumeration) {
+      return named_->reference_to(type, is_request_ ? schema_use::request : schema_use::reply,
+                                  schema);
+    }
+    return schema;
   }
 
  private:
@@ -315,6 +320,7 @@ class schema_writer {
            (is_request_ ? closed_object(required, properties) : open_object(required, properties));
   }
 
+  named_schemas* named_;
   bool is_request_ = false;
   bool is_strict_ = false;
   bool int64_as_text_ = false;
@@ -323,12 +329,13 @@ class schema_writer {
 
 }  // namespace
 
-std::string request_schema_of(const form& type, wire::omitted_fields omitted, bool is_strict) {
-  return schema_writer(omitted, is_strict).of(type);
+std::string request_schema_of(const form& type, wire::omitted_fields omitted, bool is_strict,
+                              named_schemas& named) {
+  return schema_writer(omitted, is_strict, named).of(type);
 }
 
-std::string reply_schema_of(const form& type, const json_options& options) {
-  return schema_writer(options).of(type);
+std::string reply_schema_of(const form& type, const json_options& options, named_schemas& named) {
+  return schema_writer(options, named).of(type);
 }
 
 }  // namespace casty::http

@@ -1,10 +1,12 @@
 /// @file
-/// The JSON Schema (draft 2020-12) of a type, as one object without white space.
+/// The JSON Schema (draft 2020-12) of a type, as one object without white space. Each struct and
+/// enum is a reference into the `named_schemas`.
 #pragma once
 
 #include <string>
 
 #include "casty/wire/json.hpp"
+#include "http/named_schemas.hpp"
 #include "wire/form_tree.hpp"
 #include "wire/json_reader.hpp"
 
@@ -12,9 +14,10 @@ namespace casty::http {
 
 /// Describes the JSON that the gateway accepts for a request, or for a part of one.
 [[nodiscard]] std::string request_schema_of(const wire::form& type, wire::omitted_fields omitted,
-                                            bool is_strict);
+                                            bool is_strict, named_schemas& named);
 
 /// Describes the JSON that the gateway writes. Structs allow the added fields of a later program.
-[[nodiscard]] std::string reply_schema_of(const wire::form& type, const json_options& options);
+[[nodiscard]] std::string reply_schema_of(const wire::form& type, const json_options& options,
+                                          named_schemas& named);
 
 }  // namespace casty::http

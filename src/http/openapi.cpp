@@ -1,4 +1,4 @@
-// Describes the routes in OpenAPI. No type contains itself, so each schema stands where it is used.
+// Describes the routes in OpenAPI.
 #include <array>
 #include <cstddef>
 #include <map>
@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "http/json_schema.hpp"
+#include "http/named_schemas.hpp"
 #include "http/rejections.hpp"
 #include "http/route_table.hpp"
 #include "observe/query.hpp"
@@ -61,10 +62,10 @@ constexpr auto failure_statuses = std::to_array<failure_status>({
 });
 
 constexpr std::string_view etag_header = R"("headers":{"ETag":{"schema":{"type":"string"}}})";
-constexpr std::string_view stream_content =
-    R"("text/event-stream":{"schema":{"type":"string","description":"Server-sent events. )"
-    R"(The data of an unnamed event is the current reply as JSON. The data of the events )"
-    R"('rejected' and 'failed' is a problem. Each event replaces all earlier ones."}})";
+constexpr std::string_view stream_description =
+    "The reply, or server-sent events. The data of an unnamed event is the current reply as JSON. "
+    "The data of the events 'rejected' and 'failed' is a problem. Each event replaces all earlier "
+    "ones.";
 
 std::string problem_response(std::string_view description, std::string_view schema = problem_ref) {
   return R"({"description":)" + in_quotes(description) + ',' + content_of("problem+json", schema) +
@@ -98,8 +99,9 @@ std::string parameter_of(std::string_view name, std::string_view place, bool is_
 // Describes the POST or the GET of a route.
 class operation_writer {
  public:
-  operation_writer(const route& described, const http_options& options, bool is_get) noexcept
-      : route_(&described), options_(&options), is_get_(is_get) {}
+  operation_writer(const route& described, const http_options& options, named_schemas& named,
+                   bool is_get) noexcept
+      : route_(&described), options_(&options), named_(&named), is_get_(is_get) {}
 
   [[nodiscard]] std::string text() const {
     const form& request = *route_->forms->root();
@@ -107,10 +109,10 @@ class operation_writer {
     std::string members = R"("operationId":)" + in_quotes(is_get_ ? "get_" + name : name) +
                           R"(,"parameters":[)" + parameters() + ']';
     if (!is_get_) {  // generated clients send the content type only with a body
-      members +=
-          R"(,"requestBody":{"required":true,)" +
-          content_of("json", request_schema_of(request, route_->omitted(), options_->is_strict)) +
-          '}';
+      members += R"(,"requestBody":{"required":true,)" +
+                 content_of("json", request_schema_of(request, route_->omitted(),
+                                                      options_->is_strict, *named_)) +
+                 '}';
     }
     return '{' + members + R"(,"responses":{)" + responses() + "}}";
   }
@@ -130,9 +132,9 @@ class operation_writer {
     for (std::size_t at = 0; at < request.parts.size(); ++at) {
       if (const form& field = *request.parts[at]; wire::is_scalar(field)) {
         append_item(
-            list, parameter_of(
-                      request.words[at], "query", !wire::may_be_omitted(request, at, rule),
-                      request_schema_of(wire::without_optional(field), rule, options_->is_strict)));
+            list, parameter_of(request.words[at], "query", !wire::may_be_omitted(request, at, rule),
+                               request_schema_of(wire::without_optional(field), rule,
+                                                 options_->is_strict, *named_)));
       }
     }
     for (const std::string_view header : {"If-Match", "If-None-Match"}) {
@@ -149,7 +151,8 @@ class operation_writer {
             R"({"$ref":"#/components/responses/)" + std::string(each.name) + "\"}";
       }
     }
-    for (const auto& [status, schema] : rejection_schemas_of(*route_, {options_->int64_as_text})) {
+    for (const auto& [status, schema] :
+         rejection_schemas_of(*route_, {options_->int64_as_text}, *named_)) {
       const bool shares_status = by_status.contains(status);
       by_status[status] = rejection_response(schema, shares_status);
     }
@@ -163,19 +166,23 @@ class operation_writer {
   [[nodiscard]] std::map<unsigned, std::string> successes() const {
     const std::string headers = is_get_ ? ',' + std::string(etag_header) : "";
     std::map<unsigned, std::string> by_status;
+    std::string schema = R"({"type":"null"})";
     std::string content;
     if (route_->value().kind == form_kind::nothing) {
       by_status[204] = R"({"description":"Done")" + headers + '}';
     } else {
-      content = R"("application/json":{"schema":)" +
-                reply_schema_of(route_->value(), {options_->int64_as_text}) + '}';
+      schema = reply_schema_of(route_->value(), {options_->int64_as_text}, *named_);
+      content = R"("application/json":{"schema":)" + schema + '}';
     }
-    if (is_get_ && route_->has_stream()) {
-      append_item(content, std::string(stream_content));
+    // Generators unite all content types of a status, so a stream has the schema of its events.
+    const bool has_stream = is_get_ && route_->has_stream();
+    if (has_stream) {
+      append_item(content, R"("text/event-stream":{"schema":)" + schema + '}');
     }
     if (!content.empty()) {
-      by_status[200] =
-          R"({"description":"The reply")" + headers + R"(,"content":{)" + content + "}}";
+      by_status[200] = R"({"description":)" +
+                       in_quotes(has_stream ? stream_description : "The reply") + headers +
+                       R"(,"content":{)" + content + "}}";
     }
     if (is_get_) {
       by_status[304] = R"({"description":"If-None-Match lists the reply's ETag")" + headers + '}';
@@ -204,13 +211,16 @@ class operation_writer {
 
   const route* route_;
   const http_options* options_;
+  named_schemas* named_;
   bool is_get_;
 };
 
-std::string operations_of(const route& described, const http_options& options) {
-  std::string list = R"("post":)" + operation_writer(described, options, /*is_get=*/false).text();
+std::string operations_of(const route& described, const http_options& options,
+                          named_schemas& named) {
+  std::string list =
+      R"("post":)" + operation_writer(described, options, named, /*is_get=*/false).text();
   if (described.has_get()) {
-    list += R"(,"get":)" + operation_writer(described, options, /*is_get=*/true).text();
+    list += R"(,"get":)" + operation_writer(described, options, named, /*is_get=*/true).text();
   }
   return '{' + list + '}';
 }
@@ -242,19 +252,21 @@ std::string indented(std::string_view json) {
 
 std::string openapi_of(const route_table& routes, std::string_view title,
                        const http_options& options) {
+  named_schemas named;
   std::string paths;
   for (const auto& [names, each] : routes) {
     const std::string path = '/' + observe::percent_encoded(names.first) + "/{id}/" +
                              observe::percent_encoded(names.second);
-    append_item(paths, in_quotes(path) + ':' + operations_of(*each, options));
+    append_item(paths, in_quotes(path) + ':' + operations_of(*each, options, named));
   }
   const bool has_token = !options.token_file.empty();
-  return indented(
+  return indented(named.with_names(
       R"({"openapi":"3.1.0","info":{"title":)" + in_quotes(title) + R"(,"version":"1"},"paths":{)" +
       paths + (has_token ? R"(},"security":[{"token":[]}],)" : "},") +
-      R"("components":{"responses":{)" + shared_responses() + R"(},"schemas":{"Problem":)" +
-      std::string(problem_schema) +
-      (has_token ? R"(},"securitySchemes":{"token":{"type":"http","scheme":"bearer"}}}})" : "}}}"));
+      R"("components":{"responses":{)" + shared_responses() + R"(},"schemas":{)" +
+      in_quotes(named_schemas::problem_name) + ':' + std::string(problem_schema) + named.members() +
+      (has_token ? R"(},"securitySchemes":{"token":{"type":"http","scheme":"bearer"}}}})"
+                 : "}}}")));
 }
 
 }  // namespace casty::http

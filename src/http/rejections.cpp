@@ -99,7 +99,8 @@ unsigned status_of_rejection(const route& rejecting, std::string_view reason) {
 }
 
 std::map<unsigned, std::string> rejection_schemas_of(const route& described,
-                                                     const json_options& options) {
+                                                     const json_options& options,
+                                                     named_schemas& named) {
   const wire::form* const type = described.rejection();
   if (type == nullptr) {
     return {};
@@ -111,12 +112,12 @@ std::map<unsigned, std::string> rejection_schemas_of(const route& described,
   const bool is_variant = type->kind == wire::form_kind::variant;
   std::map<unsigned, std::string> schemas;
   for (const auto& [status, names] : names_by_status) {
-    schemas[status] = is_variant ? reply_schema_of(with_alternatives(*type, names), options)
+    schemas[status] = is_variant ? reply_schema_of(with_alternatives(*type, names), options, named)
                                  : R"({"type":"string","enum":[)" + quoted_names(names) + "]}";
   }
   // An enum can have values without names, so the default status keeps the whole type.
   if (!is_variant) {
-    schemas[default_rejection_status] = reply_schema_of(*type, options);
+    schemas[default_rejection_status] = reply_schema_of(*type, options, named);
   }
   return schemas;
 }

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "http/named_schemas.hpp"
 #include "http/route_table.hpp"
 
 namespace casty::http {
@@ -21,6 +22,7 @@ void check_statuses(std::span<const rejection_status> statuses, std::span<const 
 
 /// The statuses that the route's rejections can have, each with the JSON Schema of its reasons.
 [[nodiscard]] std::map<unsigned, std::string> rejection_schemas_of(const route& described,
-                                                                   const json_options& options);
+                                                                   const json_options& options,
+                                                                   named_schemas& named);
 
 }  // namespace casty::http

@@ -1,6 +1,6 @@
 // The types come from `openapi-typescript openapi.json -o api.d.ts`.
 import createClient from "openapi-fetch";
-import type { paths } from "./api.js";
+import type { components, paths } from "./api.js";
 
 export async function depositAndWithdraw(baseUrl: string): Promise<string> {
   const bank = createClient<paths>({ baseUrl });
@@ -16,6 +16,16 @@ export async function depositAndWithdraw(baseUrl: string): Promise<string> {
   return `${named.data} ${balance} ${reason}`;
 }
 
+// The read is watched, so its GET can also be a stream. Its reply still has one type.
+export async function writeAndMeasure(baseUrl: string): Promise<number | undefined> {
+  const boards = createClient<paths>({ baseUrl });
+  const params = { path: { id: "news" } };
+  await boards.POST("/boards/{id}/Write", { params, body: { text: "hello" } });
+  const { data } = await boards.GET("/boards/{id}/Measure", { params });
+  const extent: components["schemas"]["Extent"] | undefined = data;
+  return extent?.bytes;
+}
+
 export function mistakes(bank: ReturnType<typeof createClient<paths>>, order: Order): void {
   const params = { path: { id: "alice" } };
   bank.POST("/accounts/{id}/Quote", { params, body: { order: { ...order, speed: "express" } } });
@@ -29,4 +39,4 @@ export function mistakes(bank: ReturnType<typeof createClient<paths>>, order: Or
   bank.POST("/accounts/{id}/Withdraw", { params, body: { cents: 1 } });
 }
 
-type Order = paths["/accounts/{id}/Quote"]["post"]["requestBody"]["content"]["application/json"]["order"];
+type Order = components["schemas"]["EverythingInput"];

@@ -28,6 +28,21 @@ def refuse_constant(name):
     raise ValueError(f"{name} is not JSON")
 
 
+def without_references(document):
+    """The OpenAPI text, with each named schema in the place of its references."""
+    def expanded(value):
+        if isinstance(value, list):
+            return [expanded(each) for each in value]
+        if not isinstance(value, dict):
+            return value
+        folder, _, name = value.get("$ref", "").rpartition("/")
+        if folder == "#/components/schemas":
+            return expanded(document["components"]["schemas"][name])
+        return {key: expanded(each) for key, each in value.items()}
+
+    return expanded(document)
+
+
 class Gateway:
     """In a `with`, it is killed at the end."""
 

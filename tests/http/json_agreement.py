@@ -19,7 +19,7 @@ import tempfile
 import unittest
 from decimal import Decimal
 
-from gateways import JSON, ORDER, TIME, Gateway, hosts, settings_of
+from gateways import JSON, ORDER, TIME, Gateway, hosts, settings_of, without_references
 from json_oracle import dump, is_time, parse, pointers_of, seconds_of, validator_of
 
 PROGRAM, CLASS = sys.argv[1:3]
@@ -103,7 +103,7 @@ class Case(unittest.TestCase):
         os.environ["XDG_RUNTIME_DIR"] = folder
         self.api = self.enterContext(Gateway(PROGRAM, folder, settings_of(next(hosts)), *options))
         self.link = self.enterContext(contextlib.closing(self.api.link()))
-        self.paths = self.call("/openapi.json", method="GET")[1]["paths"]
+        self.paths = without_references(self.call("/openapi.json", method="GET")[1])["paths"]
 
     def call(self, path, body=None, method="POST"):
         self.link.request(method, path.format(id="a"), body, JSON)

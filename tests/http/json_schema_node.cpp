@@ -1,6 +1,6 @@
 // A node whose gateway returns values of many types. It prints the port, and runs until a signal.
 //
-// usage: json_schema_node CONFIG [text]
+// usage: json_schema_node CONFIG [text | strict | clashes]
 #include "casty/http/gateway.hpp"
 
 #include <chrono>
@@ -18,6 +18,7 @@
 
 #include "casty/cluster.hpp"
 #include "casty/config/load.hpp"
+#include "support/clashing_types.hpp"
 #include "support/enum_types.hpp"
 #include "support/json_enums.hpp"
 
@@ -84,6 +85,9 @@ int serve(const std::vector<std::string>& words) {
   casty::http_gateway api(
       node, {.int64_as_text = words.back() == "text", .is_strict = words.back() == "strict"});
   api.expose<Echo, Drop, Store>(mirrors, {.is_event_sourced = false});
+  if (words.back() == "clashes") {
+    clashing::expose(api);
+  }
   std::cout << api.port() << '\n' << std::flush;
   return node.run_until_signal() ? 0 : 1;
 }

@@ -200,6 +200,12 @@ class Routes(Case):
         kinds = {("text/event-stream" in str(each), "406" in each["responses"]) for each in reads}
         self.assertEqual(kinds, {(True, False), (False, True)})
 
+    def test_a_stream_has_the_schema_of_its_reply(self):
+        read = self.document["paths"]["/boards/{id}/Measure"]["get"]
+        reply = {"schema": {"$ref": "#/components/schemas/Extent"}}
+        self.assertEqual(read["responses"]["200"]["content"],
+                         {"application/json": reply, "text/event-stream": reply})
+
     def test_an_unknown_expectation_is_ignored(self):
         self.assertEqual(self.stock("tea", headers={"Expect": "nothing"}), (204, None))
         self.assertNotIn("417", self.operations("Stock")["post"]["responses"])

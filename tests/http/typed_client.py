@@ -25,11 +25,13 @@ PACKAGES = [
     "@apidevtools/swagger-parser@12.1.0",
 ]
 VALIDATE = "import p from '@apidevtools/swagger-parser'; await p.validate('openapi.json')"
-CALL = "import * as c from './client.js'; console.log(await c.depositAndWithdraw(process.argv[1]))"
+CALL = """import * as client from './client.js';
+const address = process.argv[1];
+console.log(await client.depositAndWithdraw(address), await client.writeAndMeasure(address));"""
 
 with tempfile.TemporaryDirectory() as name:
     folder = pathlib.Path(name)
-    with Gateway(sys.argv[1], folder, settings_of(next(hosts))) as api:
+    with Gateway(sys.argv[1], folder, settings_of(next(hosts)), "boards") as api:
         (folder / "openapi.json").write_text(json.dumps(api.call("/openapi.json", method="GET")[1]))
         (folder / "package.json").write_text('{"type": "module"}')
         shutil.copy(HERE / "client.ts", folder)
@@ -40,5 +42,5 @@ with tempfile.TemporaryDirectory() as name:
         run("npx", "tsc", "--strict", "--module", "nodenext", "client.ts", folder=folder)
         address = f"http://127.0.0.1:{api.port}"
         output = run("node", "--input-type=module", "-e", CALL, address, folder=folder)
-        check(output.endswith("alice/1 100 too_little\n"), output)
+        check(output.endswith("alice/1 100 too_little 5\n"), output)
 print("1 passed, 0 failed")

@@ -23,9 +23,12 @@ struct Wipe { casty::reply_to<casty::done> reply_to; };
 struct Show { using access = casty::read_only; casty::reply_to<Shown> reply_to;
               std::uint32_t padding = 0; };
 struct Peek { using access = casty::read_only; casty::reply_to<std::string> reply_to; };
+struct Extent { std::uint32_t bytes; };
+struct Measure { using access = casty::read_only; casty::reply_to<Extent> reply_to; };
 struct Written { std::string text; };
 // clang-format on
-struct Board : casty::protocol<Write, Wipe, Show, Peek, casty::watched<Show>> {};
+struct Board : casty::protocol<Write, Wipe, Show, Peek, Measure, casty::watched<Show>,
+                               casty::watched<Measure>> {};
 
 inline constexpr casty::entity_type<Board> boards("boards");
 
@@ -48,14 +51,17 @@ inline void host(casty::clustered_actor_system& node) {
       [](context& ctx, const Write& request) { ctx.persist(Written{request.text}); },
       [](context& ctx, const Wipe& /*request*/) { ctx.erase(); },
       [](const Written& board, const Show& request) { return show(board, request); },
-      [](const Written& board, const Peek& /*request*/) { return board.text; });
+      [](const Written& board, const Peek& /*request*/) { return board.text; },
+      [](const Written& board, const Measure& /*request*/) {
+        return Extent{static_cast<std::uint32_t>(board.text.size())};
+      });
   const auto events = casty::on_event<Written>([](const Written& event) { return event; });
   node.host(boards, casty::behaviors::entity(Written{}, events, commands), {.num_shards = 6});
 }
 
 inline void expose(casty::http_gateway& api) {
-  api.expose<Write, Wipe, Show, Peek>(boards,
-                                      {.applies_defaults = true, .statuses = {{"blank", 404}}});
+  api.expose<Write, Wipe, Show, Peek, Measure>(
+      boards, {.applies_defaults = true, .statuses = {{"blank", 404}}});
 }
 
 }  // namespace boards_test
