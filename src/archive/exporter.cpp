@@ -61,12 +61,30 @@ task<void> exporter::drop_data_history() {
   }
 }
 
+// Entities can name a journal of their own, so the layout is not enough. The declaration counts
+// only while no host contradicts it.
+bool exporter::stores_nothing(const type_description& described) const {
+  const std::string& type = described.layout.type;
+  const auto has_its_data_in_file = [&type](const auto& each) {
+    return std::ranges::count(each.second.replicated_types, type) != 0;
+  };
+  return !described.layout.stores_events() &&
+         client_->services().transfers.is_declared_without_events(type) &&
+         !described.has_other_journal && !described.has_stray_descendants &&
+         std::ranges::none_of(parts_.types(), has_its_data_in_file);
+}
+
 void exporter::check_types() {
   std::set<std::string> problems;
   bool has_plain_events = false;
   for (const auto& [type, each] : parts_.types()) {
     if (each.is_waiting) {
       throw error(errc::conflict, "'" + type + "' waits for an import, or for its end");
+    }
+    if (stores_nothing(each)) {
+      summary_.notes.push_back("The archive does not have the type '" + type +
+                               "', which stores nothing.");
+      continue;
     }
     if (!each.layout.stores_events()) {
       problems.insert("'" + type + "' has neither sharding_options::journal nor replicas");
@@ -96,7 +114,7 @@ void exporter::check_types() {
     text.append("; ").append(each);
   }
   reject_if(!problems.empty(), text);
-  reject_if(parts_.types().empty(), "the cluster has no type to export");
+  reject_if(manifest_.types.empty(), "the cluster has no type to export");
   for (const std::string& each : options_.skip) {
     if (!client_->places().contains(each)) {
       summary_.notes.push_back("The cluster does not run the skipped type '" + each + "'.");

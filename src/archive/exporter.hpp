@@ -30,6 +30,7 @@ class exporter {
   [[nodiscard]] bool is_skipped(const std::string& type) const;
   void note_omission(std::string note);
   [[nodiscard]] task<void> drop_data_history();
+  [[nodiscard]] bool stores_nothing(const type_description& described) const;
   void check_types();
   [[nodiscard]] task<void> check_dormant_types();
   void omit_dormant_type(const std::string& type, const std::string& reason);

@@ -1,5 +1,6 @@
 #include "casty/http/gateway.hpp"
 
+#include "cluster/services/node_services.hpp"
 #include "core/containers.hpp"
 #include "core/reject_if.hpp"
 #include "http/dispatcher.hpp"
@@ -41,10 +42,12 @@ void warn_of_omittable_zero(detail::system_services& system, const http::route& 
 struct http_gateway::parts {
   parts(actor_system& system, const http_options& options)
       : services(*detail::services_of(system)),
+        transfers(detail::cluster_services_of(node_of(system)).transfers),
         requests(system, options),
         listener(system, requests, options) {}
 
   detail::system_services& services;
+  cluster::node_transfers& transfers;
   http::dispatcher requests;
   http::server listener;
 };
@@ -77,6 +80,9 @@ void http_gateway::add(std::string_view type, const std::vector<detail::http_rou
   });
   http::check_statuses(options.statuses, added);
   parts_->requests.add(added);
+  if (!options.is_event_sourced) {
+    parts_->transfers.declare_without_events(std::string(type));
+  }
   for (const http::route& each : added) {
     warn_of_omittable_zero(parts_->services, each);
   }

@@ -2,7 +2,7 @@
 //
 // usage: gateway_node CONFIG [client] [text] [books] [defaults] [token=FILE] [host=HOST]
 //                     [connections=N] [allow=HOST] [structured] [boards] [shelves] [steps=FIFO]
-//                     [started] [prices]
+//                     [started] [prices] [waiters=TYPE] [tallies=exposed|hidden]
 #include "casty/http/gateway.hpp"
 
 #include <algorithm>
@@ -137,6 +137,27 @@ casty::behavior<Wait> waiter(const std::string& /*id*/) {
       });
 }
 
+struct Tally {
+  casty::reply_to<casty::done> reply_to;
+};
+struct Tallied {};
+
+// Its entities are event-sourced, but the type does not name their journal.
+casty::sharded_ref<Tally> spawn_tallies(casty::clustered_actor_system& node) {
+  const auto tally = [journal = casty::in_memory_journal()](const std::string& id) {
+    return behaviors::event_sourced(casty::event_sourcing{
+        .entity_id = id,
+        .journal = journal,
+        .initial_state = 0,
+        .on_event = casty::on_event<Tallied>([](int count, Tallied /*e*/) { return count + 1; }),
+        .on_command = casty::on_command<Tally>([](const Tally& m) {
+          m.reply_to.tell(casty::done{});
+          return behaviors::persisted(Tallied{});
+        })});
+  };
+  return node.spawn(behaviors::sharded(tally, {.num_shards = 1}), "tallies");
+}
+
 template <class Call>
 void require_refusal(casty::errc code, const Call& call) {
   try {
@@ -218,6 +239,12 @@ int serve(casty::actor_system& system, const casty::sharded_ref<Wait>& waiters,
   if (given.contains("prices")) {
     api.expose<SetPrice, SetStock>(casty::entity_type<Article>("articles"));
   }
+  if (given.contains("tallies")) {
+    const auto tallies = spawn_tallies(casty::node_of(system));
+    if (given["tallies"] == "exposed") {
+      api.expose<Tally>(tallies, {.is_event_sourced = false});
+    }
+  }
   require_refusal(casty::errc::name_taken, [&] { api.expose<Hidden, Deposit>(accounts); });
   require_refusal(casty::errc::bad_argument,
                   [&] { api.expose<Hidden>(accounts, {.is_event_sourced = false}); });
@@ -248,7 +275,8 @@ int run(const std::vector<std::string>& words) {
   if (given.contains("shelves")) {
     node.host(shelves_test::shelves, shelves_test::shelf(), {.num_shards = 1});
   }
-  const auto waiters = node.spawn(behaviors::sharded(waiter, {.num_shards = 3}), "waiters");
+  given.emplace("waiters", "waiters");
+  const auto waiters = node.spawn(behaviors::sharded(waiter, {.num_shards = 3}), given["waiters"]);
   if (given.contains("started")) {
     node.started();
   }

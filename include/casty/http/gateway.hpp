@@ -66,7 +66,8 @@ struct rejection_status {
 struct expose_options {
   bool requires_key = false;  ///< refuses requests without the header `Idempotency-Key`
   /// With false, a request is a plain ask, which is not repeated and cannot have a key. Such a
-  /// type is exposed by its `sharded_ref`.
+  /// type is exposed by its `sharded_ref`. If it has neither a journal nor replicas, an export on
+  /// this node leaves it out.
   bool is_event_sourced = true;
   duration deadline = duration::seconds(15);  ///< of each ask
   /// A request may also omit the fields after its `reply_to`. These fields, and omitted optionals

@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <mutex>
 #include <optional>
+#include <set>
+#include <string>
 
 #include "casty/core/duration.hpp"
 
@@ -51,6 +53,17 @@ class node_transfers {
     running_ = number == running_ ? 0 : running_;
   }
 
+  /// The program states that no entity of this type is event-sourced. An export cannot find that
+  /// out by itself, because an entity shows its journal only when it starts.
+  void declare_without_events(const std::string& type) {
+    const std::lock_guard lock(mutex_);
+    types_without_events_.insert(type);
+  }
+  [[nodiscard]] bool is_declared_without_events(const std::string& type) const {
+    const std::lock_guard lock(mutex_);
+    return types_without_events_.contains(type);
+  }
+
  private:
   [[nodiscard]] bool has_stalled(duration now) const noexcept {
     return running_ != 0 && exported_at_ && now - *exported_at_ >= stall_timeout;
@@ -60,6 +73,7 @@ class node_transfers {
   std::uint64_t running_ = 0;
   std::uint64_t last_ = 0;
   std::optional<duration> exported_at_;
+  std::set<std::string> types_without_events_;
 };
 
 }  // namespace casty::cluster
