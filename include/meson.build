@@ -214,6 +214,7 @@ if libcrypto.found() and libssl.found()
     'casty/cluster/system.hpp',
     'casty/ddata.hpp',
   'casty/http.hpp',
+  'casty/http/caller.hpp',
   'casty/http/gateway.hpp',
   'casty/http/detail/typed_route.hpp',
   'casty/http/detail/typed_watch.hpp',

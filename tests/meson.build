@@ -1008,6 +1008,14 @@ foreach part : ['OneNode', 'Failures']
   )
 endforeach
 test('gateway keys', python, args: [files('http/idempotency_key_cli.py'), gateway_node], suite: 'processes', timeout: 600)
+caller_node = executable(
+  'caller_node',
+  'http/caller_node.cpp',
+  cpp_args: casty_warnings,
+  dependencies: [casty_http_dep, precompiled['unoptimized']],
+  override_options: unoptimized,
+)
+test('gateway callers', python, args: [files('http/callers_cli.py'), casty_tool, caller_node], suite: 'http', timeout: 600)
 test('gateway backups', python, args: [files('http/route_backups_cli.py'), casty_tool, gateway_node], suite: 'http', timeout: 600)
 test('gateway names', python, args: [files('http/named_schemas_cli.py'), json_schema_node], suite: 'processes', timeout: 600)
 test('typed_client', python, args: [files('http/typed_client.py'), gateway_node], suite: 'openapi', timeout: 600)

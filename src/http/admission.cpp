@@ -8,9 +8,11 @@
 
 #include "core/error_detail.hpp"
 #include "http/accept_header.hpp"
+#include "http/callers.hpp"
 #include "http/event_streams.hpp"
 #include "http/idempotency_key.hpp"
 #include "observe/query.hpp"
+#include "wire/caller_field.hpp"
 
 namespace casty::http {
 
@@ -27,8 +29,10 @@ bool is_json_type(std::string type) {
                             [](unsigned char letter) { return std::tolower(letter); });
 }
 
+// A key belongs to its user even if the message has no `casty::caller`. Otherwise a user could get
+// the stored reply of another one.
 detail::request_key key_in(const request_head& head, const expose_options& options,
-                           bool is_structured) {
+                           const http_options& gateway) {
   if (head.keys.empty() && !options.requires_key) {
     return {};
   }
@@ -36,7 +40,8 @@ detail::request_key key_in(const request_head& head, const expose_options& optio
     refuse_request(options.is_event_sourced ? "the request needs exactly one Idempotency-Key"
                                             : "this type cannot remember an Idempotency-Key");
   }
-  return key_of_header(head.keys.front(), is_structured);
+  const detail::request_key key = key_of_header(head.keys.front(), gateway.structured_keys);
+  return head.callers.empty() ? key : key_of_user(key, caller_in(head.callers, gateway));
 }
 
 struct route_path {
@@ -87,12 +92,13 @@ std::vector<wire::query_parameter> split_query(std::string_view query) {
   return parameters;
 }
 
-std::optional<std::string> field_named(const wire::form& request, std::string_view encoded_name) {
+// Returns the position of the field.
+std::optional<std::size_t> field_named(const wire::form& request, std::string_view encoded_name) {
   try {
-    std::string name = observe::percent_decoded(encoded_name);
+    const std::string name = observe::percent_decoded(encoded_name);
     for (std::size_t at = 0; at < request.parts.size(); ++at) {
       if (request.words[at] == name && request.parts[at]->kind != wire::form_kind::reply) {
-        return name;
+        return at;
       }
     }
     return std::nullopt;
@@ -106,10 +112,14 @@ void check_post(const admitted_request& request, const request_head& head, std::
   if (!is_json_type(head.content_type)) {
     throw problem{415, "bad_content_type", "send Content-Type: application/json"};
   }
+  const wire::form& message = *request.to->forms->root();
   for (const wire::query_parameter& each : split_query(query)) {
-    if (const auto field = field_named(*request.to->forms->root(), each.first)) {
-      throw problem{400, "bad_query", "a POST does not read the query; send the field in the body",
-                    false, '/' + *field};
+    if (const auto position = field_named(message, each.first)) {
+      throw problem{400, "bad_query",
+                    wire::is_caller(*message.parts[*position])
+                        ? "only the gateway sets this field; leave it out"
+                        : "a POST does not read the query; send the field in the body",
+                    false, '/' + std::string(message.words[*position])};
     }
   }
 }
@@ -173,9 +183,12 @@ std::variant<admitted_request, response> admit_to_route(const request_head& head
       throw problem{404, "no_route",
                     "the path has an empty segment; write a slash of the id as %2F"};
     }
+    if (request.to->has_caller()) {
+      request.caller_name = caller_in(head.callers, options);
+    }
     if (head.method == "POST") {
       check_post(request, head, query);
-      request.key = key_in(head, request.to->options, options.structured_keys);
+      request.key = key_in(head, request.to->options, options);
     } else if (is_get_or_head(head) && request.to->has_get()) {
       complete_get(request, head, query);
     } else {

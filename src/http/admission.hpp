@@ -28,6 +28,7 @@ struct admitted_request {
   bool has_empty_segment = false;                      // in the id of its path
   std::vector<wire::query_parameter> parameters = {};  // of a GET
   preconditions conditions = {};
+  std::string caller_name = {};  // empty unless the message has a `casty::caller`
 };
 
 /// Returns the request, or the response that refuses it.

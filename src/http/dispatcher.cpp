@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/error_detail.hpp"
+#include "http/callers.hpp"
 #include "http/rejections.hpp"
 #include "runtime/messaging/limited_log.hpp"
 #include "runtime/services/system_services.hpp"
@@ -45,7 +46,16 @@ dispatcher::dispatcher(actor_system& system, const http_options& options)
       rules_(options.host, options.token_file, {"gateway", "http_options"}, options.allowed_hosts),
       routes_(*detail::services_of(system)),
       doubts_(system.log()),
-      streams_(system) {}
+      streams_(system) {
+  check_caller_header(options.caller_header);
+}
+
+void dispatcher::add(const std::vector<route>& routes) {
+  for (const route& each : routes) {
+    check_caller_fields(each, options_);
+  }
+  routes_.add(routes);
+}
 
 std::string dispatcher::openapi() const {
   return openapi_of(*routes_.table(), system_.name(), options_);
@@ -77,9 +87,10 @@ wire::request_bytes dispatcher::fields_of(const admitted_request& request, std::
   const route& to = *request.to;
   const wire::form& type = *to.forms->root();
   wire::request_bytes fields =
-      request.is_get
-          ? wire::read_query(type, request.parameters, to.omitted(), options_.is_strict)
-          : wire::read_request(type, body.empty() ? "{}" : body, to.omitted(), options_.is_strict);
+      request.is_get ? wire::read_query(type, request.parameters, to.omitted(), options_.is_strict,
+                                        request.caller_name)
+                     : wire::read_request(type, body.empty() ? "{}" : body, to.omitted(),
+                                          options_.is_strict, request.caller_name);
   doubts_.note(request, fields.doubtful);
   return fields;
 }
@@ -180,7 +191,9 @@ response dispatcher::respond(const admitted_request& request, const ask_outcome&
   }
   response made = response_to_reply(request, outcome.reply);
   if (request.is_get && made.status < 300) {
-    return conditional_response(std::move(made), request.conditions);
+    return conditional_response(
+        std::move(made), request.conditions,
+        request.to->has_caller() ? options_.caller_header : std::string_view());
   }
   return made;
 }

@@ -36,7 +36,7 @@ class dispatcher {
 
   [[nodiscard]] const std::string& address() const noexcept { return rules_.address(); }
   /// @throws  Like `http_gateway::expose`.
-  void add(const std::vector<route>& routes) { routes_.add(routes); }
+  void add(const std::vector<route>& routes);
   [[nodiscard]] std::string openapi() const;
 
   /// A response if the body is not needed.

@@ -19,7 +19,7 @@ namespace casty::http {
 
 class shared_watch;
 
-/// The route, the entity's id, and the fields.
+/// The route, the entity's id, and the fields, which include the `casty::caller`.
 using watch_key = std::tuple<std::uintptr_t, std::string, std::string>;
 
 struct watch_registry final : detail::metric_source {

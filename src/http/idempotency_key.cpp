@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 
 #include "casty/sharding/detail/request_route.hpp"
 #include "http/problems.hpp"
+#include "wire/json_scalars.hpp"
 
 namespace casty::http {
 
@@ -117,6 +119,17 @@ detail::request_key key_of_header(std::string_view value, bool is_structured) {
   } catch (const error&) {
     throw problem{400, "bad_request", "an Idempotency-Key has 1 to 255 bytes"};
   }
+}
+
+// No header contains a line feed, and the hashes have a fixed length. So the hashed text is
+// unambiguous, and a request without a user cannot spell it as its key.
+detail::request_key key_of_user(const detail::request_key& key, std::string_view user) {
+  const detail::request_key user_hash = detail::key_of_caller(user);
+  std::string text = "\n";
+  for (const std::uint64_t each : {user_hash.high, user_hash.low, key.high, key.low}) {
+    text += wire::hex_of_number(each);
+  }
+  return detail::key_of_caller(text);
 }
 
 }  // namespace casty::http

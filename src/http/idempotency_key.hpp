@@ -17,4 +17,11 @@ namespace casty::http {
 /// @throws  `problem` with 400.
 [[nodiscard]] detail::request_key key_of_header(std::string_view value, bool is_structured);
 
+/// The key under which an entity remembers the `key` of one user. It differs from the keys of all
+/// other users, and from each result of `key_of_header`. Entities store it, so it never changes.
+///
+/// @param user  1 to 255 bytes.
+[[nodiscard]] detail::request_key key_of_user(const detail::request_key& key,
+                                              std::string_view user);
+
 }  // namespace casty::http

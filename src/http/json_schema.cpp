@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "wire/caller_field.hpp"
 #include "wire/json_numbers.hpp"
 #include "wire/json_scalars.hpp"
 
@@ -307,7 +308,7 @@ class schema_writer {
     std::string properties;
     for (std::size_t at = 0; at < type.parts.size(); ++at) {
       const form& field = *type.parts[at];
-      if (field.kind == form_kind::reply) {
+      if (field.kind == form_kind::reply || (is_request_ && wire::is_caller(field))) {
         continue;
       }
       append_member(properties, in_quotes(type.words[at]) + ':' + of(field));

@@ -44,7 +44,7 @@ struct failure_status {
 
 constexpr auto failure_statuses = std::to_array<failure_status>({
     {400, "BadRequest", "The request is invalid; pointer names a wrong field"},
-    {401, "BadToken", "The token is missing or wrong"},
+    {401, "BadToken", "The token, or the user that a proxy names, is missing or invalid"},
     {403, "BadHost", "The header Host is not allowed"},
     {404, "NoRoute", "This gateway does not have the route"},
     {405, "BadMethod", "The route does not have the method"},

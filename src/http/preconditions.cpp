@@ -27,7 +27,8 @@ bool lists_tag(std::string_view list, std::string_view tag, weak_tags rule) {
 }  // namespace
 
 // The tag hashes the JSON, because a deployment can change a reply without any new event.
-response conditional_response(response success, const preconditions& conditions) {
+response conditional_response(response success, const preconditions& conditions,
+                              std::string_view varying_header) {
   const byte_view json = std::as_bytes(std::span(success.body));
   const std::string tag = '"' + wire::hex_of_number(detail::hash_of_fields(json)) + '"';
   if (!conditions.if_match.empty() && !lists_tag(conditions.if_match, tag, weak_tags::differ)) {
@@ -37,7 +38,8 @@ response conditional_response(response success, const preconditions& conditions)
     success = {304};
   }
   success.cache_control = "private, no-cache";
-  success.headers = "ETag: " + tag + "\r\nVary: Accept\r\n";
+  success.headers = "ETag: " + tag + "\r\nVary: Accept";
+  success.headers.append(varying_header.empty() ? "" : ", ").append(varying_header).append("\r\n");
   return success;
 }
 

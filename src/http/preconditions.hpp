@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "http/problems.hpp"
 
@@ -15,7 +16,10 @@ struct preconditions {
 };
 
 /// Gives the successful response to a GET its ETag. Returns 304 or 412 if a condition is false.
-[[nodiscard]] response conditional_response(response success, const preconditions& conditions);
+///
+/// @param varying_header  A header besides `Accept` on which the response depends, if any.
+[[nodiscard]] response conditional_response(response success, const preconditions& conditions,
+                                            std::string_view varying_header = {});
 
 /// For a POST or a stream, neither of which has an ETag.
 ///

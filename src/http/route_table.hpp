@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "casty/http/gateway.hpp"
+#include "wire/caller_field.hpp"
 #include "wire/form_tree.hpp"
 #include "wire/json_query.hpp"
 #include "wire/json_reader.hpp"
@@ -39,12 +40,16 @@ struct route {
     const wire::form& request = *forms->root();
     for (std::size_t at = 0; at < request.parts.size(); ++at) {
       const wire::form& field = *request.parts[at];
-      if (field.kind != wire::form_kind::reply && !wire::is_scalar(field) &&
-          !wire::may_be_omitted(request, at, omitted())) {
+      if (field.kind != wire::form_kind::reply && !wire::is_caller(field) &&
+          !wire::is_scalar(field) && !wire::may_be_omitted(request, at, omitted())) {
         return request.words[at];
       }
     }
     return {};
+  }
+  [[nodiscard]] bool has_caller() const noexcept {
+    return std::ranges::any_of(forms->root()->parts,
+                               [](const wire::form* field) { return wire::is_caller(*field); });
   }
   [[nodiscard]] bool has_get() const { return typed.is_read && field_needing_body().empty(); }
   [[nodiscard]] bool has_stream() const noexcept {

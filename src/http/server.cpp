@@ -285,7 +285,8 @@ server::server(actor_system& system, dispatcher& requests, const http_options& o
                  .body_bytes_max = std::uint64_t{1} << 20U,
                  .timeout_seconds = 10,
                  .content_type = "application/json",
-                 .error_content_type = "application/problem+json"}) {
+                 .error_content_type = "application/problem+json",
+                 .caller_header = options.caller_header}) {
   threads_.run_and_wait([] { detail::name_this_thread("casty-http"); });
   listener_.start(std::make_shared<gateway_service>(system, requests, listener_,
                                                     connections_allowed(options.connections_max)));

@@ -27,7 +27,8 @@ struct request_head {
   std::string accept = {};
   std::string if_match = {};
   std::string if_none_match = {};
-  bool has_body = false;  // it is chunked, or its length is not 0
+  std::vector<std::string> callers = {};  // each line of `http_server_options::caller_header`
+  bool has_body = false;                  // it is chunked, or its length is not 0
 };
 
 /// The server adds `Date` and the framing. It omits the body for HEAD, 204 and 304.

@@ -32,6 +32,7 @@ struct http_server_options {
   std::string_view content_type;        // the default below the status 400
   std::string_view error_content_type;  // the default from 400 on
   std::string_view headers = {};        // lines for each response
+  std::string caller_header = {};       // the header for `request_head::callers`, if any
 };
 
 /// An error that the server itself has found.

@@ -47,6 +47,7 @@ void clear_headers(request_head& head) {
     each->clear();
   }
   head.keys.clear();
+  head.callers.clear();
 }
 
 }  // namespace
@@ -61,6 +62,9 @@ std::optional<http_refusal> read_head(const beast::request_header<>& header,
   for (const auto& line : header) {
     const std::string_view value = line.value();
     const beast::field name = line.name();
+    if (iequals(line.name_string(), options.caller_header)) {
+      head.callers.emplace_back(value);
+    }
     if (name == beast::field::host) {
       ++hosts;
       head.access.host = value;

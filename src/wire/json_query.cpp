@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "core/utf8.hpp"
+#include "wire/caller_field.hpp"
 #include "wire/json_lexer.hpp"
 #include "wire/json_numbers.hpp"
 #include "wire/json_scalars.hpp"
@@ -37,7 +38,8 @@ std::string json_of_parameter(const form& request, const query_parameter& parame
   const auto& [name, value] = parameter;
   const auto at =
       static_cast<std::size_t>(std::ranges::find(request.words, name) - request.words.begin());
-  if (at == request.words.size() || request.parts[at]->kind == form_kind::reply) {
+  if (at == request.words.size() || request.parts[at]->kind == form_kind::reply ||
+      is_caller(*request.parts[at])) {
     return "null";  // the reader refuses the name
   }
   if (!is_scalar(*request.parts[at])) {
@@ -90,7 +92,8 @@ bool is_scalar(const form& type) noexcept {
 }
 
 request_bytes read_query(const form& request, std::span<const query_parameter> parameters,
-                         omitted_fields omitted, bool is_strict) {
+                         omitted_fields omitted, bool is_strict,
+                         std::optional<std::string_view> caller_name) {
   std::string json = "{";
   for (const query_parameter& each : parameters) {
     json += json.size() == 1 ? "" : ",";
@@ -98,7 +101,7 @@ request_bytes read_query(const form& request, std::span<const query_parameter> p
     json.append(":").append(json_of_parameter(request, each));
   }
   try {
-    return read_request(request, json + '}', omitted, is_strict);
+    return read_request(request, json + '}', omitted, is_strict, caller_name);
   } catch (const json_too_large&) {
     throw;
   } catch (const json_error& mistake) {

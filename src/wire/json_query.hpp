@@ -2,8 +2,10 @@
 /// Reads a request from the parameters of a query, by the same rules as from JSON.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "wire/form_tree.hpp"
@@ -21,11 +23,12 @@ const form& without_optional(const form&& temporary) = delete;
 [[nodiscard]] bool is_scalar(const form& type) noexcept;
 
 /// Each value is the JSON of its field, but without the quotes and escapes of a string. So `null`
-/// is ordinary text.
+/// is ordinary text. The last two arguments are as in `read_request`.
 ///
 /// @throws  `json_error`, whose pointer names the parameter.
 [[nodiscard]] request_bytes read_query(const form& request,
                                        std::span<const query_parameter> parameters,
-                                       omitted_fields omitted, bool is_strict = false);
+                                       omitted_fields omitted, bool is_strict = false,
+                                       std::optional<std::string_view> caller_name = {});
 
 }  // namespace casty::wire

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -56,8 +57,11 @@ struct request_bytes {
 /// number, and values that are invalid for their type, such as February 31.
 ///
 /// @param is_strict  See `http_options`.
+/// @param caller_name  Fills each `casty::caller`, which the JSON then must not have. Without it,
+///                     such a field is an ordinary one.
 /// @throws  `json_error`; `json_too_large` above `request_memory_max`.
 [[nodiscard]] request_bytes read_request(const form& request, std::string_view json,
-                                         omitted_fields omitted, bool is_strict = false);
+                                         omitted_fields omitted, bool is_strict = false,
+                                         std::optional<std::string_view> caller_name = {});
 
 }  // namespace casty::wire

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "wire/caller_field.hpp"
 #include "wire/form_tree.hpp"
 #include "wire/json_reader.hpp"
 
@@ -73,7 +74,7 @@ class json_comparison {
     }
     compare(request, schema, {key_of_type("", locked)});
     for (std::size_t at = 0; at < request.parts.size() && at < request.words.size(); ++at) {
-      if (had_default(request.words[at]) &&
+      if (had_default(request.words[at]) && !is_caller(*request.parts[at]) &&
           !may_be_omitted(request, at, omission_rule_of(*route_))) {
         refuse(name_in(request, at) + " has lost its default, so HTTP callers must send it");
       }
@@ -152,6 +153,9 @@ class json_comparison {
     const bool has_other_rule =
         !locked_rule_.empty() && locked_rule_.front() != word_for_rule(*route_);
     for (std::size_t at = 0; at < type.parts.size(); ++at) {
+      if (is_caller(*type.parts[at])) {  // the gateway fills it
+        continue;
+      }
       const bool can_have_default = gets_initializer(type, at, omitted_fields::initialized);
       if (at >= locked_fields && !may_be_omitted(type, at, omission_rule_of(*route_))) {
         refuse(name_in(type, at) + " is new, and HTTP callers omit it; make it a std::optional" +

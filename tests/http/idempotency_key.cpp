@@ -54,6 +54,13 @@ TEST_CASE("http/idempotency_key: a key has 1 to 255 bytes") {
   }
 }
 
+TEST_CASE("http/idempotency_key: the key of a user keeps the hash that entities have stored") {
+  const auto key = casty::http::key_of_user(key_of_header("k", false), "alice");
+
+  CHECK(key.high == 0x6a8e6c79bff0f9a3U);
+  CHECK(key.low == 0xafb4469114f42c1dU);
+}
+
 }  // namespace
 
 }  // namespace idempotency_key_test

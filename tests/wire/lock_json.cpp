@@ -11,6 +11,7 @@
 
 #include <doctest/doctest.h>
 
+#include "casty/http/caller.hpp"
 #include "casty/persistence/verdict.hpp"
 #include "casty/remote/detail/message_codec.hpp"
 #include "support/json_types.hpp"
@@ -25,6 +26,7 @@ struct Released { int price; Done reply_to; };
 struct WithFee { int price; Done reply_to; int fee = 5; };
 struct WithOptional { int price; Done reply_to; std::optional<int> fee; };
 struct WithMoney { int price; Done reply_to; Money fee = Money(5); };
+struct WithCaller { int price; Done reply_to; casty::caller caller = {}; };
 struct NeedsMoney { int price; Done reply_to; Money fee; };
 struct Read { using access = casty::read_only; int price; Done reply_to; };
 struct OtherName { int cents; Done reply_to; };
@@ -63,6 +65,7 @@ template <> struct casty::schema<Released> : AsPlace {};
 template <> struct casty::schema<WithFee> : AsPlace {};
 template <> struct casty::schema<WithOptional> : AsPlace {};
 template <> struct casty::schema<WithMoney> : AsPlace {};
+template <> struct casty::schema<WithCaller> : AsPlace {};
 template <> struct casty::schema<NeedsMoney> : AsPlace {};
 template <> struct casty::schema<Read> : AsPlace {};
 template <> struct casty::schema<OtherName> : AsPlace {};
@@ -105,6 +108,11 @@ TEST_CASE("wire/lock_json: a request can gain only fields that callers may omit"
   CHECK(change<Takes<Line>, Takes<CountedLine>>().starts_with("broken: 'count' of Line is new"));
   CHECK(change<Takes<Line>, Takes<LimitedLine>>().starts_with("compatible"));
   CHECK(change<Gives<Line>, Gives<CountedLine>>().starts_with("compatible"));
+}
+
+TEST_CASE("wire/lock_json: a request can gain a caller, which the gateway fills") {
+  CHECK(change<Released, WithCaller>().starts_with("compatible"));
+  CHECK(change<Released, WithCaller, exposed>().starts_with("compatible"));
 }
 
 TEST_CASE("wire/lock_json: a request can become a read, but must then stay one") {

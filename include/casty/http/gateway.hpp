@@ -14,6 +14,7 @@
 
 #include "casty/core/detail/diagnostic.hpp"
 #include "casty/core/read_only.hpp"  // IWYU pragma: export
+#include "casty/http/caller.hpp"     // IWYU pragma: export
 #include "casty/http/detail/typed_route.hpp"
 #include "casty/sharding/entity_type.hpp"
 
@@ -55,6 +56,10 @@ struct http_options {
   /// not a midnight in UTC for a day, and an empty segment in the id of a path. With false, the
   /// gateway accepts these, and logs a warning once for each field or route.
   bool is_strict = false;
+  /// The header in which a proxy names the user, such as "X-User". The gateway fills each
+  /// `casty::caller` from it, and keeps the idempotency keys of different users apart. The proxy
+  /// must replace a header of this name that a client has sent.
+  std::string caller_header = {};
 };
 
 /// The HTTP status for one reason of a `verdict`.
@@ -107,7 +112,8 @@ class http_gateway {
   /// its message without namespaces.
   ///
   /// @throws  `casty::error` with name_taken if a route exists already, or with bad_argument for a
-  ///          wrong option. Then it has added none.
+  ///          wrong option. Also with bad_argument for a `casty::caller` within another field, or
+  ///          in a gateway that lacks `caller_header` or `token_file`. Then it has added no route.
   template <class... Requests, class Protocol>
   void expose(entity_type<Protocol> type, const expose_options& options = {}) {
     const detail::named_type named = detail::named<Protocol>(type.name());
