@@ -11,10 +11,10 @@ namespace {
 
 using namespace shop;
 
-constexpr const char* usage = R"(usage: shop_client HOST:PORT top-up WALLET CENTS RECEIPT
-       shop_client HOST:PORT place ORDER CENTS SECONDS
-       shop_client HOST:PORT pay ORDER WALLET
-       shop_client HOST:PORT pay-by-card ORDER CARD
+constexpr const char* usage = R"(usage: shop_client HOST:PORT top-up CUSTOMER CENTS RECEIPT
+       shop_client HOST:PORT place ORDER CUSTOMER CENTS SECONDS
+       shop_client HOST:PORT pay ORDER CUSTOMER
+       shop_client HOST:PORT pay-by-card ORDER CUSTOMER CARD
        shop_client HOST:PORT follow ORDER)";
 
 std::uint32_t number_in(const std::string& text) {
@@ -27,7 +27,8 @@ std::uint32_t number_in(const std::string& text) {
 }
 
 void check(const std::string& id, const Verdict& verdict) {
-  constexpr std::array reasons{"exists already", "is not open", "needs a price", "does not exist"};
+  constexpr std::array reasons{"exists already", "is not open", "needs a price", "does not exist",
+                               "belongs to another customer"};
   if (verdict.is_rejected()) {
     throw std::runtime_error("the order '" + id + "' " +
                              reasons.at(static_cast<std::size_t>(verdict.reason())));
@@ -52,8 +53,8 @@ void run(const std::vector<std::string>& words) {
   const auto is = [&](const char* verb, std::size_t size) {
     return words.size() == size && words[1] == verb;
   };
-  const bool pays = is("pay", 4) || is("pay-by-card", 4);
-  if (!is("top-up", 5) && !is("place", 5) && !pays && !is("follow", 3)) {
+  const bool pays = is("pay", 4) || is("pay-by-card", 5);
+  if (!is("top-up", 5) && !is("place", 6) && !pays && !is("follow", 3)) {
     throw std::runtime_error(usage);
   }
   const std::string& address = words[0];
@@ -70,12 +71,14 @@ void run(const std::vector<std::string>& words) {
   }
   // end of part
 
-  if (is("place", 5)) {
-    const std::chrono::seconds valid_for(number_in(words[4]));
-    check(id, client.ask<Place>(orders[id], number_in(words[3]), valid_for).get());
+  if (is("place", 6)) {
+    const std::chrono::seconds valid_for(number_in(words[5]));
+    const casty::caller customer{words[3]};
+    check(id, client.ask<Place>(orders[id], customer, number_in(words[4]), valid_for).get());
   } else if (pays) {
     const Means means = is("pay", 4) ? Means::wallet : Means::card;
-    check(id, client.ask<Pay>(orders[id], means, words[3]).get());
+    const std::string card = means == Means::card ? words[4] : "";
+    check(id, client.ask<Pay>(orders[id], casty::caller{words[3]}, means, card).get());
   }
   follow(client, id);
 }

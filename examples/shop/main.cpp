@@ -17,7 +17,8 @@ constexpr const char* usage = R"(usage: shop                          a demonstr
        shop HOST PORT [HTTP_PORT]    one node in memory, with its own bank
        shop --config FILE BANK_PORT  a node of a cluster
        shop --config FILE BANK_PORT HTTP_PORT TOKEN_FILE
-                                     such a node, whose gateway listens on the node's host
+                                     such a node, whose gateway listens on the node's host, and
+                                     takes orders from the customers that a proxy names
        shop --bank PORT              the bank for such nodes on this machine)";
 
 // A list follows its orders after a moment. Waits until it has so many, and prints them.
@@ -46,29 +47,30 @@ void demonstrate(casty::clustered_actor_system& node, pid_t other_process) {
   open_shop(node, bank.client);
   node.started();
 
-  node.ask<TopUp>(wallets["4711"].exactly_once(60s), 5'000U).get();
-  node.ask<Place>(orders["book"], 2'000, 1h).get().value();
-  node.ask<Place>(orders["piano"], 900'000, 1h).get().value();
-  node.ask<Place>(orders["chair"], 4'000, 1h).get().value();
-  node.ask<Place>(orders["lamp"], 3'000, 1h).get().value();
+  const casty::caller alice{"alice"};
+  node.ask<TopUp>(wallets["alice"].exactly_once(60s), 5'000U).get();
+  node.ask<Place>(orders["book"], alice, 2'000, 1h).get().value();
+  node.ask<Place>(orders["piano"], alice, 900'000, 1h).get().value();
+  node.ask<Place>(orders["chair"], alice, 4'000, 1h).get().value();
+  node.ask<Place>(orders["lamp"], alice, 3'000, 1h).get().value();
   print_open_orders(node, 4);
 
-  node.ask<Place>(orders["ticket"], 1'000, 3s).get().value();
-  node.ask<Pay>(orders["book"], Means::wallet, "4711").get().value();
-  node.ask<Pay>(orders["piano"], Means::wallet, "4711").get().value();
+  node.ask<Place>(orders["ticket"], alice, 1'000, 3s).get().value();
+  node.ask<Pay>(orders["book"], alice, Means::wallet, "").get().value();
+  node.ask<Pay>(orders["piano"], alice, Means::wallet, "").get().value();
   kill(other_process, SIGKILL);
   std::cout << "a node was killed\n";
-  node.ask<Pay>(orders["chair"].exactly_once(60s), Means::card, "4242").get().value();
+  node.ask<Pay>(orders["chair"].exactly_once(60s), alice, Means::card, "4242").get().value();
 
   print_open_orders(node, 1);
   for (const char* id : {"book", "piano", "chair"}) {
     const Status status = node.ask<GetStatus>(orders[id]).get();
     std::cout << id << ": " << status_names.at(static_cast<std::size_t>(status)) << '\n';
   }
-  std::cout << "balance: " << node.ask<GetBalance>(wallets["4711"]).get() << '\n';
+  std::cout << "balance: " << node.ask<GetBalance>(wallets["alice"]).get() << '\n';
 
-  node.erase(wallets["4711"]).get();
-  std::cout << "after the erasure: " << node.ask<GetBalance>(wallets["4711"]).get() << '\n';
+  node.erase(wallets["alice"]).get();
+  std::cout << "after the erasure: " << node.ask<GetBalance>(wallets["alice"]).get() << '\n';
 }
 
 // part: a service
@@ -77,10 +79,13 @@ int serve(casty::cluster_options options, const Bank& bank, const casty::http_op
   casty::clustered_actor_system node(options);
   open_shop(node, bank);
   casty::http_gateway api(node, web);
-  api.expose<Place, Pay, GetStatus, GetDetails>(  // but not Settle
-      orders, {.statuses = {{"not_found", 404}, {"bad_price", 422}}});
   api.expose<TopUp>(wallets, {.requires_key = true});
   api.expose<GetBalance>(wallets);
+  api.expose<GetStatus>(orders);
+  if (!web.caller_header.empty()) {      // a proxy names the customer
+    api.expose<Place, Pay, GetDetails>(  // but not Settle
+        orders, {.statuses = {{"forbidden", 403}, {"not_found", 404}, {"bad_price", 422}}});
+  }
   std::cout << node.address() << "\nhttp://" << web.host << ':' << api.port() << '\n' << std::flush;
   return node.run_until_signal() ? 0 : 1;
 }
@@ -103,7 +108,10 @@ int run(const std::vector<std::string>& words) {
     const auto options = casty::cluster_options_of(casty::load_config(words[1]));
     casty::http_options web;
     if (words.size() == 5) {
-      web = {.port = port_in(words[3]), .host = options.host, .token_file = words[4]};
+      web = {.port = port_in(words[3]),
+             .host = options.host,
+             .token_file = words[4],
+             .caller_header = "X-User"};
     }
     return serve(options, {"127.0.0.1", port_in(words[2])}, web);
   }

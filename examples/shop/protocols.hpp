@@ -8,6 +8,7 @@
 #include <string>
 
 #include "casty/cluster.hpp"
+#include "casty/http/caller.hpp"
 #include "casty/persistence.hpp"
 
 namespace shop {
@@ -30,18 +31,20 @@ struct CancelCharge { std::string key; using reply = casty::done; };
 // end of part
 
 // part: the protocol of an order
-enum class Refusal : std::uint8_t { exists, not_open, bad_price, not_found };
+enum class Refusal : std::uint8_t { exists, not_open, bad_price, not_found, forbidden };
 using Verdict = casty::verdict<casty::done, Refusal>;
 
-struct Place { Cents price; std::chrono::seconds valid_for; casty::reply_to<Verdict> reply_to;
-               std::string note = {}; };
-struct Pay { Means means; std::string number; casty::reply_to<Verdict> reply_to; };
+struct Place { casty::caller caller; Cents price; std::chrono::seconds valid_for;
+               casty::reply_to<Verdict> reply_to; std::string note = {}; };
+struct Pay { casty::caller caller; Means means; std::string card;
+             casty::reply_to<Verdict> reply_to; };
 struct Settle { bool is_paid; };
 struct Expire {};
 
 struct Details { Status status; Cents price; std::string note; };
 using Lookup = casty::verdict<Details, Refusal>;
-struct GetDetails { casty::reply_to<Lookup> reply_to; using access = casty::read_only; };
+struct GetDetails { casty::caller caller; casty::reply_to<Lookup> reply_to;
+                    using access = casty::read_only; };
 struct GetStatus { casty::reply_to<Status> reply_to; using access = casty::read_only; };
 
 struct Order : casty::protocol<Place, Pay, Settle, Expire, GetStatus, casty::watched<GetStatus>,

@@ -1,4 +1,5 @@
 // The entities of a shop: orders that expire, wallets that pay for them, and lists of orders.
+// The id of a wallet is the name of its customer.
 #pragma once
 
 #include "bank.hpp"
@@ -6,8 +7,9 @@
 namespace shop {
 
 // clang-format off
-struct OrderState { Status status = Status::none; Cents price = 0; std::string note = {}; };
-struct Placed { Cents price; std::string note = {}; };
+struct OrderState { Status status = Status::none; Cents price = 0; std::string note = {};
+                    casty::caller customer = {}; };
+struct Placed { Cents price; std::string note = {}; casty::caller customer = {}; };
 struct Became { Status status; };
 struct Booked { Cents cents; };
 // part: an order
@@ -20,13 +22,16 @@ inline Verdict place(context& ctx, const OrderState& s, const Place& m) {
   }
   ctx.reminders().once("expiry", Expire{}, m.valid_for);
   ctx.outbox().tell<Add>(lists["open"], ctx.id());
-  ctx.persist(Placed{m.price, m.note});
+  ctx.persist(Placed{m.price, m.note, m.caller});
   return {};
 }
 
-inline Lookup details(const OrderState& s, const GetDetails& /*m*/) {
+inline Lookup details(const OrderState& s, const GetDetails& m) {
   if (s.status == Status::none) {
     return casty::rejected(Refusal::not_found);
+  }
+  if (m.caller != s.customer) {
+    return casty::rejected(Refusal::forbidden);
   }
   return Details{s.status, s.price, s.note};
 }
@@ -37,10 +42,13 @@ inline Verdict pay(context& ctx, const OrderState& s, const Pay& m) {
   if (s.status != Status::open) {
     return casty::rejected(Refusal::not_open);
   }
+  if (m.caller != s.customer) {
+    return casty::rejected(Refusal::forbidden);
+  }
   if (m.means == Means::card) {
-    ctx.call(ChargeCard{m.number, s.price}, 20s);
+    ctx.call(ChargeCard{m.card, s.price}, 20s);
   } else {
-    ctx.outbox().tell<Charge>(wallets[m.number], ctx.id(), s.price);
+    ctx.outbox().tell<Charge>(wallets[m.caller.name], ctx.id(), s.price);
   }
   ctx.reminders().cancel("expiry");
   ctx.persist(Became{Status::paying});
@@ -58,7 +66,7 @@ inline void settle(context& ctx, Settle m) {
 inline casty::entity_behavior<Order> order(const Bank& bank) {
   return behaviors::entity(OrderState{},
       casty::on_event<OrderEvent>(
-          [](OrderState& s, const Placed& e) { s = {Status::open, e.price, e.note}; },
+          [](OrderState& s, const Placed& e) { s = {Status::open, e.price, e.note, e.customer}; },
           [](OrderState& s, Became e) { s.status = e.status; }),
       casty::on_command<Order>(place, pay, settle, details,
           [](context& ctx, Expire) { finish(ctx, Status::expired); },

@@ -75,8 +75,8 @@ class Shop:
             order = f"order-{buyer}-{len(ends)}"
             card = f"silent-{order}" if buyer % 8 == 0 else order
             price = 200_000 if buyer % 8 == 1 else 100
-            self.until([": open", "exists already"], "place", order, str(price), "3600")
-            self.until([f"{order}: ", "is not open"], "pay-by-card", order, card)
+            self.until([": open", "exists already"], "place", order, "alice", str(price), "3600")
+            self.until([f"{order}: ", "is not open"], "pay-by-card", order, "alice", card)
             ends[f"{price} {card}"] = self.until(ENDS, "follow", order)
         return ends
 

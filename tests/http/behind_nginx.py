@@ -15,18 +15,21 @@ import time
 import unittest
 import urllib.parse
 
-from proxied_shop import GATEWAY_PORTS, MARKUP, ROOT, ProxiedShop, Proxy
+from proxied_shop import GATEWAY_PORTS, MARKUP, OTHER_USER, ROOT, USER, ProxiedShop, Proxy, login_of
 from processes import TIMEOUT, wait_until
 
 SHOP = sys.argv.pop(1)
 ORDER = {"price": 2000, "valid_for": 3600}
-CARD = {"means": "card", "number": "4242"}
+CARD = {"means": "card", "card": "4242"}
+# Each one claims to be the first user. Names that differ in their case become separate lines.
+CLAIMS = [{"X-User": USER}, {"X-User": USER, "x-user": USER}, {"X-User": f"{USER}, {OTHER_USER}"},
+          {"X-User": ""}, {"X_User": USER}, {"X-User": USER, "Connection": "X-User"}]
 
 
-def events_of(shop, order):
+def events_of(shop, order, headers=None):
     """Yields the name and the value of each event, until the stream ends."""
     stream = shop.open("GET", f"/api/orders/{order}/GetDetails",
-                       headers={"Accept": "text/event-stream"})
+                       headers={"Accept": "text/event-stream", **(headers or {})})
     assert stream.status == 200, stream.read()
     deadline = time.monotonic() + TIMEOUT
     name = "message"
@@ -101,6 +104,12 @@ class Forwarding(unittest.TestCase):
         self.assertNotIn("Cookie", headers)
         self.assertEqual((self.proxy.folder / "token.conf").stat().st_mode & 0o077, 0)
 
+    def test_the_gateway_gets_the_name_of_the_login_and_no_other(self):
+        for claim in CLAIMS:
+            self.proxy.get("/api/orders/a/GetDetails", {**login_of(OTHER_USER), **claim})
+
+            self.assertEqual(self.requests.pop()[1].get_all("X-User"), [OTHER_USER], claim)
+
     def test_ids_and_queries_arrive_unchanged(self):
         for order in ("a/b", "a//b", "a/../b", "50% off?#", "Grüße+ "):
             route = f"/orders/{urllib.parse.quote(order, safe='')}/GetStatus?at=1%2B2+3"
@@ -163,6 +172,71 @@ class Requests(unittest.TestCase):
         rules = (ROOT / "tools/monitoring/alerts.yml").read_text()
         for name in re.findall(r"casty_http\w+", rules):
             self.assertIn(name + '{status="', self.shop.metrics(0))
+
+
+class Users(unittest.TestCase):
+    """The first user has placed an order, and the other one tries to use it."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.shop = cls.enterClassContext(ProxiedShop(SHOP))
+        cls.other = login_of(OTHER_USER)
+
+    def setUp(self):
+        self.order = f"/api/orders/{self.id()}"
+        self.assertEqual(self.shop.post(f"{self.order}/Place", ORDER, {"Idempotency-Key": "a"}),
+                         (204, None))
+
+    def tearDown(self):
+        self.assertEqual(self.shop.get(f"{self.order}/GetDetails"),
+                         (200, {"status": "open", "price": 2000, "note": ""}))
+
+    def assert_problem(self, reply, status, **members):
+        self.assertEqual(reply[0], status, reply)
+        self.assertEqual({name: reply[1].get(name) for name in members}, members)
+
+    def test_a_user_cannot_act_as_another_one_by_a_body(self):
+        for caller in ({"name": USER}, USER):
+            reply = self.shop.post(f"{self.order}/Pay", {**CARD, "caller": caller}, self.other)
+            self.assert_problem(reply, 400, pointer="/caller")
+
+    def test_a_user_cannot_act_as_another_one_by_a_query(self):
+        for value in (USER, urllib.parse.quote(json.dumps({"name": USER}))):
+            for reply in (self.shop.post(f"{self.order}/Pay?caller={value}", CARD, self.other),
+                          self.shop.get(f"{self.order}/GetDetails?caller={value}", self.other)):
+                self.assert_problem(reply, 400, pointer="/caller")
+
+    def test_a_user_cannot_act_as_another_one_by_a_single_or_a_repeated_header(self):
+        for claim in [{}, *CLAIMS]:
+            headers = {**self.other, **claim}
+            for reply in (self.shop.post(f"{self.order}/Pay", CARD, headers),
+                          self.shop.get(f"{self.order}/GetDetails", headers)):
+                self.assert_problem(reply, 403, reason="forbidden")
+
+    def test_a_user_does_not_get_the_stored_reply_for_the_key_of_another_one(self):
+        reply = self.shop.post(f"{self.order}/Place", ORDER, {**self.other, "Idempotency-Key": "a"})
+        self.assert_problem(reply, 409, reason="exists")
+
+    def test_a_user_does_not_join_the_stream_of_another_one(self):
+        streams = [events_of(self.shop, self.id()) for _ in GATEWAY_PORTS]
+        self.assertEqual({next(each)[1]["status"] for each in streams}, {"open"})
+
+        for _ in GATEWAY_PORTS:
+            name, problem = next(events_of(self.shop, self.id(), self.other))
+            self.assertEqual((name, problem["reason"]), ("rejected", "forbidden"))
+
+    def test_a_user_cannot_pay_from_the_wallet_of_another_one(self):
+        order = self.order + "-2"
+        token = {"Authorization": f"Bearer {self.shop.token}", "Idempotency-Key": "a"}
+        self.shop.direct(GATEWAY_PORTS[0], f"/wallets/{USER}/TopUp", token, {"cents": 5000})
+        self.shop.post(f"{order}/Place", ORDER, self.other)
+
+        self.shop.post(f"{order}/Pay", {"means": "wallet", "card": USER}, self.other)
+
+        wait_until("the empty wallet declines",
+                   lambda: self.shop.get(f"{order}/GetStatus") == (200, "declined"))
+        self.assertEqual(self.shop.direct(GATEWAY_PORTS[0], f"/wallets/{USER}/GetBalance", token),
+                         (200, "5000"))
 
 
 class Failover(unittest.TestCase):

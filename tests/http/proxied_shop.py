@@ -24,11 +24,14 @@ NGINX = shutil.which("nginx") or "/usr/sbin/nginx"
 GATEWAY_PORTS = (26080, 26081, 26082)
 METRICS_PORTS = (26090, 26091, 26092)
 NGINX_PORT = 26443
-USER, PASSWORD = "alice", secrets.token_hex(8)
-LOGIN = {"Authorization": "Basic " + base64.b64encode(f"{USER}:{PASSWORD}".encode()).decode()}
+USER, OTHER_USER, PASSWORD = "alice", "bob", secrets.token_hex(8)
 # A note that looks like HTML, and like the fields of an event stream.
 MARKUP = ('<b>Ring</b> &amp; "wait" <img src=x onerror="window.interpreted=1">\n\n'
           "event: failed\ndata: {}\n\nretry: 9999999\n: Grüße \\n")
+
+
+def login_of(user):
+    return {"Authorization": "Basic " + base64.b64encode(f"{user}:{PASSWORD}".encode()).decode()}
 
 
 def block_of_manual(language, part):
@@ -62,7 +65,8 @@ class Proxy(contextlib.ExitStack):
         commands = block_of_manual("sh", "token.conf")
         run("sh", "-ec", commands.replace("/etc/shop", str(self.folder)))
         self.token = (self.folder / "token").read_text().strip()
-        (self.folder / "users").write_text(f"{USER}:{run('openssl', 'passwd', '-apr1', PASSWORD)}")
+        digest = run("openssl", "passwd", "-apr1", PASSWORD).strip()
+        (self.folder / "users").write_text(f"{USER}:{digest}\n{OTHER_USER}:{digest}\n")
         run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
             "-nodes", "-subj", "/CN=shop.example", "-addext", f"subjectAltName=IP:{self.host}",
             "-keyout", "key.pem", "-out", "certificate.pem", folder=self.folder)
@@ -104,7 +108,7 @@ class Proxy(contextlib.ExitStack):
         trust = ssl.create_default_context(cafile=self.folder / "certificate.pem")
         link = http.client.HTTPSConnection(self.host, NGINX_PORT, timeout=TIMEOUT, context=trust)
         self.callback(link.close)
-        link.request(method, path, body, {**LOGIN, **(headers or {})})
+        link.request(method, path, body, {**login_of(USER), **(headers or {})})
         return link.getresponse()
 
     def call(self, method, path, body=None, headers=None):
@@ -154,11 +158,14 @@ class ProxiedShop(Proxy):
         wait_until("each order has three copies", lambda: re.search(
             r'copies_in_sync_min\{entity_type="orders"\} 3', self.metrics(numbers[0])))
 
-    def direct(self, port, path, headers=None):
-        """A GET that does not pass nginx."""
+    def direct(self, port, path, headers=None, fields=None):
+        """A GET, or a POST of the fields, that does not pass nginx."""
         link = http.client.HTTPConnection(self.host, port, timeout=TIMEOUT)
         with contextlib.closing(link):
-            link.request("GET", path, headers=headers or {})
+            if fields is None:
+                link.request("GET", path, headers=headers or {})
+            else:
+                link.request("POST", path, json.dumps(fields), {**JSON, **(headers or {})})
             response = link.getresponse()
             return response.status, response.read().decode()
 

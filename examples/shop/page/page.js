@@ -6,6 +6,7 @@ const reasons = {
   exists: "This order has already been placed.",
   not_open: "This order can no longer be paid.",
   bad_price: "The price must be more than zero.",
+  forbidden: "This order belongs to another customer.",
 };
 const element = (id) => document.getElementById(id);
 
@@ -77,7 +78,7 @@ function onSubmit(form, action) {
 
 onSubmit(element("place"), ({ price, note }) =>
   send("Place", { price: Math.round(100 * price.value), valid_for: 900, note: note.value }));
-onSubmit(element("pay"), ({ card }) => send("Pay", { means: "card", number: card.value }));
+onSubmit(element("pay"), ({ card }) => send("Pay", { means: "card", card: card.value }));
 
 element("order").textContent = order;
 history.replaceState(null, "", `?${new URLSearchParams({ order })}`);
