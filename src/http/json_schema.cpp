@@ -116,14 +116,17 @@ class schema_writer {
       : named_(&named), int64_as_text_(options.int64_as_text) {}
 
   [[nodiscard]] std::string of(const form& type) const {
-    const std::string remark = remark_on(type);
-    std::string schema = '{' + members_of(type) +
-                         (remark.empty() ? "" : R"(,"description":)" + in_quotes(remark)) + '}';
-    if (type.kind == form_kind::structure || type.kind == form_kind::enumeration) {
-      return named_->reference_to(type, is_request_ ? schema_use::request : schema_use::reply,
-                                  schema);
+    if (type.kind != form_kind::structure && type.kind != form_kind::enumeration) {
+      return definition_of(type);
     }
-    return schema;
+    return named_->reference_to(type, is_request_ ? schema_use::request : schema_use::reply,
+                                definition_of(type));
+  }
+
+  [[nodiscard]] std::string definition_of(const form& type) const {
+    const std::string remark = remark_on(type);
+    return '{' + members_of(type) +
+           (remark.empty() ? "" : R"(,"description":)" + in_quotes(remark)) + '}';
   }
 
  private:
@@ -329,6 +332,11 @@ class schema_writer {
 };
 
 }  // namespace
+
+std::string body_schema_of(const form& request, wire::omitted_fields omitted, bool is_strict,
+                           named_schemas& named) {
+  return schema_writer(omitted, is_strict, named).definition_of(request);
+}
 
 std::string request_schema_of(const form& type, wire::omitted_fields omitted, bool is_strict,
                               named_schemas& named) {

@@ -12,7 +12,12 @@
 
 namespace casty::http {
 
-/// Describes the JSON that the gateway accepts for a request, or for a part of one.
+/// Describes the body of a POST. The request itself is not a reference: its operation has its name
+/// already, and scripts for earlier releases read its fields there.
+[[nodiscard]] std::string body_schema_of(const wire::form& request, wire::omitted_fields omitted,
+                                         bool is_strict, named_schemas& named);
+
+/// Describes the JSON that the gateway accepts for a part of a request.
 [[nodiscard]] std::string request_schema_of(const wire::form& type, wire::omitted_fields omitted,
                                             bool is_strict, named_schemas& named);
 

@@ -110,8 +110,8 @@ class operation_writer {
                           R"(,"parameters":[)" + parameters() + ']';
     if (!is_get_) {  // generated clients send the content type only with a body
       members += R"(,"requestBody":{"required":true,)" +
-                 content_of("json", request_schema_of(request, route_->omitted(),
-                                                      options_->is_strict, *named_)) +
+                 content_of("json", body_schema_of(request, route_->omitted(), options_->is_strict,
+                                                   *named_)) +
                  '}';
     }
     return '{' + members + R"(,"responses":{)" + responses() + "}}";

@@ -18,7 +18,7 @@ import threading
 import time
 import unittest
 
-from gateways import JSON, Gateway, hosts, settings_of, without_references
+from gateways import JSON, Gateway, hosts, settings_of
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 from postgres_server import PostgresServer  # noqa: E402
@@ -120,14 +120,14 @@ class Requests(Case):
         self.assert_problem(reply, 422, code="key_reused")
         reply = api.call("/books/a/Place", {**place, "symbol": "123456789"})
         self.assert_problem(reply, 400, pointer="/symbol")
-        document = without_references(api.call("/openapi.json", method="GET")[1])
+        _, document = api.call("/openapi.json", method="GET")
         body = document["paths"]["/books/{id}/Place"]["post"]["requestBody"]
         fields = body["content"]["application/json"]["schema"]["properties"]
         self.assertEqual((fields["symbol"]["type"], fields["symbol"]["maxLength"]), ("string", 8))
 
     def assert_required(self, api, message, whole, required):
         """The gateway and its description agree on the fields that a request needs."""
-        document = without_references(api.call("/openapi.json", method="GET")[1])
+        _, document = api.call("/openapi.json", method="GET")
         body = document["paths"][f"/books/{{id}}/{message}"]["post"]["requestBody"]
         self.assertEqual(body["content"]["application/json"]["schema"]["required"], required)
         for omitted in whole:
@@ -159,7 +159,7 @@ class Requests(Case):
         self.assert_required(api, "Bid", BID, ["price", "fee", "lots", "tip", "rank"])
 
     def test_the_description_allows_further_fields_only_in_replies(self):
-        document = without_references(self.start().call("/openapi.json", method="GET")[1])
+        _, document = self.start().call("/openapi.json", method="GET")
         route = document["paths"]["/accounts/{id}/Quote"]["post"]
         for body, is_open in [(route["requestBody"], False), (route["responses"]["200"], True)]:
             schema = body["content"]["application/json"]["schema"]

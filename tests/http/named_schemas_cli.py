@@ -29,12 +29,19 @@ class Names(unittest.TestCase):
     def type_of(self, struct, field):
         return self.schemas[struct]["properties"][field]["$ref"].removeprefix(PREFIX)
 
-    def test_requests_and_replies_refer_to_the_names_of_their_types(self):
-        operation = self.document["paths"]["/catalogs/{id}/Browse"]["post"]
-        for body, name in [(operation["requestBody"], "Browse"),
-                           (operation["responses"]["200"], "Catalog")]:
-            self.assertEqual(body["content"]["application/json"]["schema"], {"$ref": PREFIX + name})
-        self.assertEqual(self.type_of("Browse", "filter"), "Filter")
+    def body_of(self, message):
+        operation = self.document["paths"]["/catalogs/{id}/" + message]["post"]
+        return operation["requestBody"]["content"]["application/json"]["schema"]
+
+    def test_a_reply_refers_to_the_name_of_its_type(self):
+        reply = self.document["paths"]["/catalogs/{id}/Browse"]["post"]["responses"]["200"]
+        self.assertEqual(reply["content"]["application/json"]["schema"],
+                         {"$ref": PREFIX + "Catalog"})
+
+    def test_a_request_stands_in_its_operation_and_refers_to_the_types_of_its_fields(self):
+        body = self.body_of("Browse")
+        self.assertEqual(body["title"], "Browse")
+        self.assertEqual(body["properties"]["filter"], {"$ref": PREFIX + "Filter"})
 
     def test_each_name_is_an_identifier_and_is_used(self):
         used = set(re.findall(f'"{PREFIX}([^"]*)"', json.dumps(self.document)))
@@ -44,8 +51,9 @@ class Names(unittest.TestCase):
     def test_a_type_in_both_directions_has_one_name_for_each(self):
         self.assertEqual([each for each in self.schemas if each.startswith("Row")],
                          ["Row", "RowInput"])
-        self.assertEqual(self.type_of("Browse", "after"), "RowInput")
-        self.assertEqual(self.type_of("Revisit", "row"), "RowInput")
+        for message, field in [("Browse", "after"), ("Revisit", "row")]:
+            fields = self.body_of(message)["properties"]
+            self.assertEqual(fields[field], {"$ref": PREFIX + "RowInput"})
         self.assertIs(self.schemas["RowInput"]["additionalProperties"], False)
         self.assertNotIn("additionalProperties", self.schemas["Row"])
 
