@@ -94,7 +94,7 @@ class InChromium(unittest.TestCase):
     def test_a_search_for_idempotency_key_finds_its_definition(self) -> None:
         self.open("docs/tutorial/1-actor.html")
         self.search("idempotency key")
-        self.assertEqual(self.press(Keys.ENTER), "docs/entities.html#a-request-that-counts-once")
+        self.assertEqual(self.press(Keys.ENTER), "docs/requests.html#idempotency-keys")
 
     def test_a_search_for_mailbox_full_finds_the_errors_and_the_enumerator(self) -> None:
         self.open("docs/actors.html", NARROW)
