@@ -183,7 +183,7 @@ def use_clients(cluster, earlier, current):
 
 
 def remove_key(cluster, earlier, current):
-    """The rollback of docs/upgrading.md. The earlier release refuses level_max in its file."""
+    """The rollback of docs/updating-casty.md. The earlier release refuses level_max in its file."""
     address = cluster.addresses[-1]
     cluster.nodes.pop(address).leave()
     cluster.start(address, earlier)
