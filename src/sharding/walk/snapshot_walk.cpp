@@ -26,7 +26,7 @@ namespace {
 
 // After so many entities, the next shard has its turn.
 constexpr std::size_t names_a_turn = 64;
-// Also the time until the next look at members of several versions.
+constexpr duration version_check_interval = duration::seconds(1);
 constexpr duration walk_retry_delay = duration::seconds(5);
 constexpr duration request_retry_delay = duration::seconds(1);
 constexpr unsigned visit_attempts_max = 3;
@@ -286,7 +286,7 @@ class snapshot_walk {
       visits = std::min(visits, requests_due_at_);
     }
     const bool waits = !may_visit && visits != duration::max();
-    return std::min(storage, waits ? now() + walk_retry_delay : visits);
+    return std::min(storage, waits ? now() + version_check_interval : visits);
   }
 
   actor_context<walk_step> ctx_;
