@@ -38,24 +38,24 @@ struct Look {
 struct Board : casty::protocol<Score, Ring, Remind, Look, casty::watched<Look>> {};
 struct Mail {};
 
-enum class Level : std::uint8_t { low, high };
-enum class MovedLevel : std::uint8_t { none, low, high };
+enum class grade : std::uint8_t { low, high };
+enum class moved_grade : std::uint8_t { none, low, high };
 
 struct Totals {
   std::int64_t events = 0;
   std::int64_t points = 0;
-  Level level = Level::low;
+  grade level = grade::low;
 };
 struct LongerTotals {
   std::int64_t events = 0;
   std::int64_t points = 0;
-  Level level = Level::low;
+  grade level = grade::low;
   bool is_closed = false;
 };
 struct MovedTotals {
   std::int64_t events = 0;
   std::int64_t points = 0;
-  MovedLevel level = MovedLevel::low;
+  moved_grade level = moved_grade::low;
   bool is_closed = false;
 };
 

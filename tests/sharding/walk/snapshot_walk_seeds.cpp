@@ -78,7 +78,7 @@ void send_command(simulation::cluster& c, day& d) {
 
 void erase_one(simulation::cluster& c, day& d) {
   const std::size_t number = compacted_boards + c.below(board_count - compacted_boards);
-  simulation::node& node = c[static_cast<unsigned>(c.below(members))];
+  const simulation::node& node = c[static_cast<unsigned>(c.below(members))];
   if (node.is_up()) {
     board_history& history = d.histories[number];
     history.may_be_erased = true;
