@@ -178,6 +178,7 @@ class Phases:
         cluster = self.cluster
         cluster.options.edition, cluster.options.in_background = 2027, 0
         self.restart_all(READ_US, walk_share="0")
+        self.roll(f"{name}_restart")  # so both windows follow a rolling restart under load
         self.stay(f"{name}_rest")
         before = dataclasses.replace(cluster.options, in_background=int(in_background),
                                      walk_share="-")
