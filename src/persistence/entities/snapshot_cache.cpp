@@ -10,6 +10,7 @@
 #include <string>
 
 #include "casty/wire/detail/sorted_tables.hpp"
+#include "persistence/derived_snapshots.hpp"
 #include "persistence/entities/loaded_code.hpp"
 #include "wire/form_tree.hpp"
 
@@ -17,7 +18,6 @@ namespace casty::detail {
 
 namespace {
 
-constexpr std::string_view cache_prefix = "casty.cache/";
 constexpr std::size_t program_digits = 16;
 
 // A class may be unable to encode its initial value, but able to encode later ones.

@@ -9,6 +9,7 @@
 #include <span>
 #include <string_view>
 
+#include "persistence/derived_snapshots.hpp"
 #include "persistence/sqlite/index_lag.hpp"
 #include "persistence/sqlite/stream_inbox.hpp"
 #include "persistence/sqlite/stream_rows.hpp"
@@ -22,6 +23,7 @@ struct open_copy {
   std::uint64_t chunks_end = 0;
   index_lag lag = {};                           // covers the chunks behind `stored.indexed`
   std::uint64_t deletions_end = 0;              // no later record is a deletion or a snapshot
+  std::uint64_t purge_due_end = 0;              // the same, but derived snapshots do not count
   std::optional<std::uint64_t> index_sum = {};  // see `index_sums`; empty until it is needed
   bool is_verified = false;                     // the rows of its entities had this sum
   bool is_damaged = false;                      // its rows are not read, and it is not indexed
@@ -48,6 +50,9 @@ inline void append_in_memory(open_copy& copy, const streams::stream_change& chan
       if (record->kind == streams::record_kind::snapshot ||
           record->kind == streams::record_kind::deletion) {
         copy.deletions_end = record->index;
+        if (record->values.empty() || !detail::is_derived_snapshot(record->values.front())) {
+          copy.purge_due_end = record->index;
+        }
       }
     }
   }

@@ -4,6 +4,7 @@
 
 #include "core/error_detail.hpp"
 #include "persistence/commit_times.hpp"
+#include "persistence/derived_snapshots.hpp"
 #include "persistence/numbers.hpp"
 #include "persistence/page_budget.hpp"
 #include "persistence/sqlite/plain_tables.hpp"
@@ -450,7 +451,8 @@ journal_status store::run(const detail::save_request& request) {
   const std::int64_t id = find_or_make(entity).id;
   insert(sql_->snapshot, entity, id, snapshot.sequence, snapshot.state);
   sql_->old_snapshots.bind(id, std::int64_t{keep}).step();
-  has_deleted_ = true;  // the new snapshot may also replace one with the same number
+  // The new snapshot may also replace one with the same number.
+  has_deleted_ = has_deleted_ || !detail::is_derived_snapshot(snapshot.state);
   return {};
 }
 

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "persistence/derived_snapshots.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/storage/journal_calls.hpp"
 #include "sharding/storage/shard_access.hpp"
@@ -11,6 +12,8 @@
 namespace casty::sharding {
 
 namespace {
+
+static_assert(walk_position::stored_name.text == detail::walk_position_name);
 
 constexpr duration walk_start_delay = duration::seconds(10);
 // A new owner repeats the visits of at most this time.

@@ -263,6 +263,43 @@ TEST_CASE_FIXTURE(purged_file, "persistence/sqlite/file_purge: purges change no 
   }
 }
 
+TEST_CASE_FIXTURE(purged_file,
+                  "persistence/sqlite/file_purge: a cache plans no purge, but goes with the next") {
+  (void)described();
+  casty::sqlite::store opened(path, {}, nullptr, {.check_delay = 2h, .quiet_time = 0ms});
+  const auto finish_work = [&opened] {
+    for (unsigned steps = 0; opened.has_background_work(false); ++steps) {
+      REQUIRE(steps < 20);
+      opened.work_in_background();
+    }
+  };
+  const auto save = [&opened](std::uint64_t index, const casty::stored_value& state) {
+    const streams::record_ptr record =
+        share({streams::record_kind::snapshot, index, index, 1, "bob", {state}});
+    const casty::sqlite::write_store write{"accounts",
+                                           {{confirmed_append(0, index - 1, {record})}}};
+    opened.prepare(write);
+    opened.begin();
+    REQUIRE(!opened.run(write).failed());
+    opened.commit();
+  };
+  const auto cache_of = [](const char* text) {
+    casty::stored_value state = repeated_text(text);
+    state.type = casty::stored_type({"casty.cache/0123456789abcdef/text", 1, "text"});
+    return state;
+  };
+  finish_work();
+  const auto check_at = opened.background_deadline();
+
+  save(1, cache_of("secret"));
+  save(2, cache_of("public"));
+  CHECK(opened.background_deadline() == check_at);
+
+  save(3, repeated_text("public"));  // like the snapshot of an erasure
+  finish_work();
+  CHECK(!has_secret(path));
+}
+
 TEST_CASE_FIXTURE(purged_file, "persistence/sqlite/file_purge: a backup has no deleted bytes") {
   faulty_disk disk(1);
   const stream_client client(system, disk.open());
