@@ -78,15 +78,16 @@ void send_command(simulation::cluster& c, day& d) {
 
 void erase_one(simulation::cluster& c, day& d) {
   const std::size_t number = compacted_boards + c.below(board_count - compacted_boards);
-  const simulation::node& node = c[static_cast<unsigned>(c.below(members))];
-  if (node.is_up()) {
-    board_history& history = d.histories[number];
-    history.may_be_erased = true;
-    node.system().erase(board_at(number)).then([&c](const casty::result<bool>& reply) {
+  d.histories[number].may_be_erased = true;
+  try {
+    casty::clustered_actor_system& node = c[static_cast<unsigned>(c.below(members))].system();
+    node.erase(board_at(number)).then([&c](const casty::result<bool>& reply) {
       if (reply) {
         c.reached("an erasure");
       }
     });
+  } catch (const casty::error& refused) {  // the node is down, or is stopping
+    c.reached(casty::to_string(refused.code()));
   }
 }
 
