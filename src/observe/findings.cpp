@@ -315,7 +315,8 @@ void add_walk(std::vector<finding>& to, const detail::hosted_meter& type) {
                       "' have given different states, so an event handler is not deterministic. "
                       "The log names the entity."});
   }
-  // A restart reads the positions of its shards, but is not worth a note.
+  // After a restart, shards count until their positions are loaded, which is not worth a note. The
+  // first visit may be that of the empty id, which each lap tries.
   if (const std::int64_t shards = type.unwalked_shards;
       shards > 0 && (type.walked_entities > 1 || type.walk_awaits_version)) {
     to.push_back({"walk",

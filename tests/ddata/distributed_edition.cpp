@@ -1,4 +1,4 @@
-// Where `distributed()` keeps its data, while a cluster takes the edition and gives it up again.
+// The storage of `distributed()`, while a cluster takes the edition and gives it up again.
 #include "casty/ddata/distributed.hpp"
 
 #include <chrono>

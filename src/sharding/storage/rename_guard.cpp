@@ -26,7 +26,7 @@ namespace {
 
 constexpr const char* new_type_prefix = "casty.new/";
 
-// What a storage knows about a type, and how to change its note.
+// The facts of a storage about one type, and a function that changes its note.
 struct type_in_storage {
   bool is_new = false;
   std::vector<std::string> others = {};  // with data; "SYSTEM/TYPE" for those of another cluster

@@ -47,7 +47,6 @@ class walked_shard {
   [[nodiscard]] duration ready_at() const noexcept;
   void postpone(duration until) noexcept { retries_at_ = until; }
 
-  [[nodiscard]] bool is_loaded() const noexcept { return is_loaded_; }
   [[nodiscard]] walk_position& position() noexcept { return position_; }
   [[nodiscard]] const walk_position& position() const noexcept { return position_; }
   void note_entity() noexcept { has_entities_ = true; }

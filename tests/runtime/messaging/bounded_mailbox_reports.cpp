@@ -1,4 +1,4 @@
-// What a mailbox drops, and what a discarded result hides, shows in the log.
+// The log entries for dropped messages, and for failures whose results are discarded.
 #include "runtime/messaging/bounded_mailbox.hpp"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// What entities serve after a deployment, before and after the walk has visited them.
+// The states of entities after a deployment, before and after the walk has visited them.
 #include "sharding/walk/snapshot_walk.hpp"
 
 #include <chrono>
