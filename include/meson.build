@@ -26,6 +26,7 @@ public_headers = [
   'casty/core/detail/failure.hpp',
   'casty/core/detail/dangling_views.hpp',
   'casty/core/detail/field_probes.hpp',
+  'casty/core/done.hpp',
   'casty/core/error.hpp',
   'casty/core/field_numbers.hpp',
   'casty/core/handler_errors.hpp',

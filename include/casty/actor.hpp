@@ -16,6 +16,7 @@
 #include "casty/core/request.hpp"          // IWYU pragma: export
 
 #include "casty/core/behaviors.hpp"   // IWYU pragma: export
+#include "casty/core/done.hpp"        // IWYU pragma: export
 #include "casty/core/error.hpp"       // IWYU pragma: export
 #include "casty/core/reply_to.hpp"    // IWYU pragma: export
 #include "casty/core/result.hpp"      // IWYU pragma: export

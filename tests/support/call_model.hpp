@@ -1,5 +1,5 @@
 /// @file
-/// The promises of "Calls to the outside" in docs/entities.md, as checks of a recorded history.
+/// The promises of docs/calls.md, as checks of a recorded history.
 ///
 /// A history contains only what services, entities and operators can observe. The checks use no
 /// code or constant of the runner.

@@ -116,7 +116,7 @@ struct cluster_options {
   /// The most clients of the cluster at a time, up to 1,000. The value of the leader applies.
   std::uint32_t clients_max = 1000;
 
-  /// Keeps a rollback possible: 6 to release 0.3, 7 to 0.4, 8 to 0.5, 9 to 0.6, and 10 to 0.7.
+  /// Keeps a rollback possible. docs/updating-casty.md has the level of each release, from 6 on.
   /// While any member has this option, the first use of a later feature fails with `unavailable`,
   /// or with `timeout` if casty retries the request. Set it on all nodes. It does not lower a level
   /// that the cluster already requires. Empty: a first use raises the level.

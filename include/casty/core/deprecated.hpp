@@ -1,5 +1,5 @@
 /// @file
-/// Deprecated names and conversions of the core. See docs/upgrading.md.
+/// Deprecated names and conversions of the core. See docs/updating-casty.md.
 #pragma once
 
 #include "casty/core/detail/warning.hpp"

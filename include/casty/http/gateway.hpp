@@ -86,7 +86,7 @@ struct expose_options {
 
 /// An HTTP server with one thread. It serves `POST /TYPE/ID/Message` with the fields of the message
 /// as JSON, and `GET /openapi.json`. A `read_only` message also has GET, with its fields in the
-/// query. docs/http.md has the replies and the limits.
+/// query. docs/reference/http.md has the replies and the limits.
 ///
 ///     casty::http_gateway api(node, {.port = 8080});
 ///     api.expose<Deposit, GetBalance>(accounts);

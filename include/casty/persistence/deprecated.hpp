@@ -1,5 +1,5 @@
 /// @file
-/// Deprecated names of persistence. See docs/upgrading.md.
+/// Deprecated names of persistence. See docs/updating-casty.md.
 #pragma once
 
 #include <string>

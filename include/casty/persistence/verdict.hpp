@@ -1,5 +1,5 @@
 /// @file
-/// `verdict`: the reply to a request that an entity may reject. And `done`, the empty reply.
+/// `verdict`: the reply to a request that an entity may reject.
 ///
 /// Includes cereal.
 #pragma once
@@ -9,17 +9,11 @@
 #include <utility>
 #include <variant>
 
+#include "casty/core/done.hpp"  // IWYU pragma: export
 #include "casty/core/error.hpp"
 #include "casty/wire/codec.hpp"
 
 namespace casty {
-
-/// The reply that says only that a request was handled. It has the schema of `std::monostate`.
-struct done {
-  template <class Archive>
-  void serialize(Archive& /*archive*/) {}
-  friend bool operator==(const done&, const done&) = default;
-};
 
 /// Converts to a `verdict`: `return casty::rejected(Refusal::not_open);`
 template <class Reason>

@@ -1,5 +1,5 @@
 /// @file
-/// Deprecated names of the runtime. See docs/upgrading.md.
+/// Deprecated names of the runtime. See docs/updating-casty.md.
 #pragma once
 
 namespace casty {

@@ -49,7 +49,7 @@ struct entity_options {
   std::uint32_t keys_max = 0;
 
   /// The version of the event handlers. A text that you have not used before discards the default
-  /// snapshots, so that no request sees the result of the former handlers.
+  /// snapshots. Unless `replays_in_background` is set, no request then sees a former state.
   ///
   /// With the edition, a type does not need it, because the walk corrects such states. Without the
   /// edition and without this option, every new build or version of the program discards the

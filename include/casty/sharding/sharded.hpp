@@ -84,7 +84,7 @@ struct sharding_options {
   /// with replicas, or without. Otherwise `spawn` throws.
   bool starts_empty = false;
 
-  // The remaining options are about overload: see docs/overload.md. While one has its default,
+  // The remaining options are in docs/reference/overload.md. While one has its default,
   // `[actors.TYPE.sharding]` may set it.
 
   /// Entities skip asks whose callers have timed out. For a while after that, they also skip asks

@@ -8,7 +8,7 @@
 
 namespace casty::detail {
 
-/// docs/overload.md has a row for each.
+/// docs/reference/overload.md has a row for each.
 enum class overload_cause : std::uint8_t { blocked_worker, entity, worker, start, link };
 inline constexpr std::size_t overload_causes = static_cast<std::size_t>(overload_cause::link) + 1;
 
