@@ -11,6 +11,7 @@
 #include "casty/persistence/detail/spare_records.hpp"
 #include "casty/persistence/journal.hpp"
 #include "persistence/admission.hpp"
+#include "persistence/fenced_snapshots.hpp"
 #include "persistence/numbers.hpp"
 #include "persistence/packed_values.hpp"
 #include "persistence/page_budget.hpp"
@@ -35,7 +36,9 @@ struct place {
   std::uint64_t sequence;
 };
 
-class memory_journal final : public event_journal, public streams::memory_streams {
+class memory_journal final : public event_journal,
+                             public streams::memory_streams,
+                             public detail::fenced_snapshots {
  public:
   [[nodiscard]] journal copy() {
     auto made = std::make_shared<memory_journal>();
@@ -110,25 +113,12 @@ class memory_journal final : public event_journal, public streams::memory_stream
 
   void save_snapshot(std::string_view entity, stored_snapshot snapshot, std::uint32_t keep,
                      reply_to<journal_status> done) override {
-    if (snapshot.sequence > detail::number_max) {
-      return done.tell(detail::no_such_snapshot(snapshot.sequence));
-    }
-    {
-      const std::lock_guard lock(mutex_);
-      std::vector<stored_snapshot>& snapshots = entry_of(entity).second.snapshots;
-      const auto place = std::find_if(
-          snapshots.begin(), snapshots.end(),
-          [&](const stored_snapshot& each) { return each.sequence >= snapshot.sequence; });
-      if (place != snapshots.end() && place->sequence == snapshot.sequence) {
-        *place = std::move(snapshot);
-      } else {
-        snapshots.insert(place, std::move(snapshot));
-      }
-      if (snapshots.size() > keep) {
-        snapshots.erase(snapshots.begin(), snapshots.end() - static_cast<long>(keep));
-      }
-    }
-    done.tell({});
+    done.tell(save(nullptr, entity, std::move(snapshot), keep));
+  }
+  void save_snapshot_as(const journal_writer& writer, std::string_view entity,
+                        stored_snapshot snapshot, std::uint32_t keep,
+                        reply_to<journal_status> done) override {
+    done.tell(save(&writer, entity, std::move(snapshot), keep));
   }
 
   void load_snapshot(std::string_view entity, reply_to<snapshot_result> done) override {
@@ -218,6 +208,29 @@ class memory_journal final : public event_journal, public streams::memory_stream
       places_.push_back({++last_position_, &named, stored.last()});
     }
     detail::recycle_records(events);
+    return {};
+  }
+  [[nodiscard]] journal_status save(const journal_writer* writer, std::string_view entity,
+                                    stored_snapshot snapshot, std::uint32_t keep) {
+    if (snapshot.sequence > detail::number_max) {
+      return detail::no_such_snapshot(snapshot.sequence);
+    }
+    const std::lock_guard lock(mutex_);
+    if (writer != nullptr && writers_[writer->group] > writer->epoch) {
+      return detail::replaced_writer(*writer);
+    }
+    std::vector<stored_snapshot>& snapshots = entry_of(entity).second.snapshots;
+    const auto place = std::find_if(
+        snapshots.begin(), snapshots.end(),
+        [&](const stored_snapshot& each) { return each.sequence >= snapshot.sequence; });
+    if (place != snapshots.end() && place->sequence == snapshot.sequence) {
+      *place = std::move(snapshot);
+    } else {
+      snapshots.insert(place, std::move(snapshot));
+    }
+    if (snapshots.size() > keep) {
+      snapshots.erase(snapshots.begin(), snapshots.end() - static_cast<long>(keep));
+    }
     return {};
   }
   void forget_deleted_places() {

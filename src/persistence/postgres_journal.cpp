@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "persistence/claim_lister.hpp"
+#include "persistence/fenced_snapshots.hpp"
 #include "persistence/grouped_journal.hpp"
 #include "persistence/postgres/connection.hpp"
 #include "persistence/postgres/libpq.hpp"
@@ -15,10 +16,17 @@ namespace casty {
 namespace {
 
 class server_journal final : public detail::grouped_journal<postgres::store>,
-                             public detail::claim_lister {
+                             public detail::claim_lister,
+                             public detail::fenced_snapshots {
  public:
   using grouped_journal::grouped_journal;
 
+  void save_snapshot_as(const journal_writer& admitted, std::string_view entity,
+                        stored_snapshot snapshot, std::uint32_t keep,
+                        reply_to<journal_status> done) override {
+    writer().put(std::move(done),
+                 detail::save_request{std::string(entity), std::move(snapshot), keep, admitted});
+  }
   void list_claims(reply_to<entity_page> done) override {
     writer().put(std::move(done), postgres::claims_request{});
   }

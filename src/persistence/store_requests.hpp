@@ -43,6 +43,7 @@ struct save_request {
   std::string entity;
   stored_snapshot snapshot;
   std::uint32_t keep;
+  std::optional<journal_writer> writer = {};  // see `fenced_snapshots`
 };
 struct find_request {
   std::string entity;

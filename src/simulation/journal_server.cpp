@@ -4,8 +4,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <utility>
 #include <vector>
+
+#include "persistence/fenced_snapshots.hpp"
 
 namespace casty::simulation {
 
@@ -49,7 +52,7 @@ struct journal_server::connection {
   duration last_arrival;
 };
 
-class journal_server::client final : public event_journal {
+class journal_server::client final : public event_journal, public casty::detail::fenced_snapshots {
  public:
   client(journal_server& server, journal stored, std::shared_ptr<connection> link)
       : server_(server), stored_(std::move(stored)), link_(std::move(link)) {}
@@ -74,6 +77,14 @@ class journal_server::client final : public event_journal {
                      reply_to<journal_status> done) override {
     ask(std::move(done), &event_journal::save_snapshot, std::string(entity), std::move(snapshot),
         keep);
+  }
+  void save_snapshot_as(const journal_writer& writer, std::string_view entity,
+                        stored_snapshot snapshot, std::uint32_t keep,
+                        reply_to<journal_status> done) override {
+    const auto save = [](event_journal& stored, const auto&... arguments) {
+      dynamic_cast<fenced_snapshots&>(stored).save_snapshot_as(arguments...);
+    };
+    ask(std::move(done), save, writer, std::string(entity), std::move(snapshot), keep);
   }
   void load_snapshot(std::string_view entity, reply_to<snapshot_result> done) override {
     ask(std::move(done), &event_journal::load_snapshot, std::string(entity));
@@ -101,7 +112,8 @@ class journal_server::client final : public event_journal {
     request.execute = [stored = stored_, function,
                        ... kept = std::move(arguments)](const journal_caller* caller) {
       const auto* const typed = static_cast<const journal_caller_of<Reply>*>(caller);
-      ((*stored).*function)(kept..., typed == nullptr ? reply_to<Reply>(ignored) : typed->done);
+      std::invoke(function, *stored, kept...,
+                  typed == nullptr ? reply_to<Reply>(ignored) : typed->done);
     };
     request.caller = std::make_unique<journal_caller_of<Reply>>(std::move(done));
     server_.send(link_, std::move(request));

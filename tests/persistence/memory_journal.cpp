@@ -22,6 +22,7 @@ TEST_CASE("persistence/memory_journal: it passes the conformance tests") {
 TEST_CASE("persistence/memory_journal: only the newest writer of a group may write") {
   casty::testkit::blocking_journal journal(casty::in_memory_journal());
   support::check_writers(journal);
+  support::check_fenced_snapshots(journal);
 }
 
 TEST_CASE("persistence/memory_journal: positions of events do not change when others are deleted") {

@@ -9,6 +9,7 @@
 #include <doctest/doctest.h>
 
 #include "casty/persistence/journal.hpp"
+#include "persistence/fenced_snapshots.hpp"
 #include "testkit/blocking_journal.hpp"
 
 namespace support {
@@ -36,6 +37,28 @@ inline void check_writers(casty::testkit::blocking_journal& journal) {
   CHECK(journal.persist_as({"accounts:71", 5}, "bob", 0, event).detail == "");
   CHECK(journal.persist("carl", 0, event).detail == "");
   CHECK(journal.load("alice", 0).last == 2);
+}
+
+/// Call it after `check_writers`. The snapshots and the append share a transaction.
+inline void check_fenced_snapshots(casty::testkit::blocking_journal& journal) {
+  auto& fenced = dynamic_cast<casty::detail::fenced_snapshots&>(*journal.inner());
+  const auto begin_save = [&](std::uint64_t epoch, const char* entity, std::uint64_t sequence) {
+    return journal.begin<casty::journal_status>([&](auto done) {
+      fenced.save_snapshot_as({"accounts:70", epoch}, entity,
+                              {sequence, casty::stored_value::of(epoch)}, 1, std::move(done));
+    });
+  };
+
+  auto current = begin_save(6, "alice", 1);
+  auto outdated = begin_save(5, "alice", 2);
+  auto of_another = begin_save(5, "dora", 1);
+  CHECK(journal.persist("erik", 0, {casty::stored_value::of(std::int64_t{1})}).detail == "");
+
+  CHECK(current.get().detail == "");
+  CHECK(outdated.get().failure == casty::errc::conflict);
+  CHECK(of_another.get().failure == casty::errc::conflict);
+  CHECK(journal.snapshot("alice").newest.value().sequence == 1);
+  CHECK_FALSE(journal.snapshot("dora").newest.has_value());
 }
 
 /// The claims of clusters can be loaded, but are not among the entities and events.

@@ -94,6 +94,7 @@ inline void check_conformance(const std::string& conninfo, const casty::postgres
   }
   blocking_journal journal = journal_at(conninfo, options);
   check_writers(journal);
+  check_fenced_snapshots(journal);
 }
 
 /// A session of the superuser.

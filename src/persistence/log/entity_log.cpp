@@ -237,7 +237,7 @@ pending<journal_status> entity_log::save_snapshot(const std::function<stored_sna
                                                   std::uint32_t keep) const {
   return request_timed<journal_status>(
       actor_, *named_, journal_operation::snapshot, [&](reply_to<journal_status> done) {
-        store()->save_snapshot(*id_, make(), keep, std::move(done));
+        place_->save_snapshot(*this, make(), keep, std::move(done));
       });
 }
 
@@ -277,7 +277,7 @@ task<void> entity_log::delete_now(std::uint64_t sequence, std::string_view activ
 task<void> entity_log::replace_snapshots(stored_snapshot snapshot,
                                          std::string_view activity) const {
   auto saving = ask_journal<journal_status>(actor_, [&](reply_to<journal_status> done) {
-    store()->save_snapshot(*id_, std::move(snapshot), 1, std::move(done));
+    place_->save_snapshot(*this, std::move(snapshot), 1, std::move(done));
   });
   result<journal_status> reply = co_await saving;
   (void)checked(std::move(reply), activity);

@@ -73,7 +73,11 @@ void store::sent() {
 void store::write() {
   const std::int64_t epoch = session_.write_epoch();
   try {
-    session_.use([this] { open_.results = run_writes(session_, types_, open_.writes); });
+    session_.use([this] {
+      write_results written = run_writes(session_, types_, open_.writes);
+      open_.results = std::move(written.of_appends);
+      open_.snapshot_results = std::move(written.of_snapshots);
+    });
   } catch (const error& failed) {
     if (session_.write_epoch() != epoch) {
       throw failure(errc::unavailable, reason_of(failed), false);
@@ -95,6 +99,13 @@ journal_status store::run(const detail::append_request& request) {
     return detail::replaced_writer(*request.writer);
   }
   return detail::conflict_after(request.previous, "the entity has a different last event");
+}
+
+journal_status store::run(const detail::save_request& request) {
+  const write_result result = open_.snapshot_results.at(open_.next_snapshot++);
+  return result == write_result::replaced && request.writer
+             ? detail::replaced_writer(*request.writer)
+             : journal_status();
 }
 
 journal_status store::run(const detail::admit_request& request) {

@@ -46,7 +46,7 @@ class store {
   void sent();
 
   [[nodiscard]] journal_status run(const detail::append_request& request);
-  [[nodiscard]] journal_status run(const detail::save_request& /*request*/) { return {}; }
+  [[nodiscard]] journal_status run(const detail::save_request& request);
   [[nodiscard]] journal_status run(const detail::delete_request& /*request*/) { return {}; }
   [[nodiscard]] journal_status run(const detail::admit_request& request);
   [[nodiscard]] event_page run(const detail::load_request& request);
@@ -72,7 +72,9 @@ class store {
     std::vector<const journal_writer*> writers;
     std::vector<statement> lookups;
 
-    std::vector<write_result> results;
+    std::vector<write_result> results;  // of appends or admissions
+    std::vector<write_result> snapshot_results;
+    std::size_t next_snapshot = 0;
     std::vector<rows> found;
     std::size_t next = 0;   // of these results
     bool was_lost = false;  // an earlier attempt may have been committed

@@ -18,6 +18,7 @@ using detail::stored_bound;
 constexpr std::size_t transaction_bytes_max = 4'000'000;  // unless one write has more
 // The server takes a literal of up to 512 MiB, and each byte needs two digits.
 constexpr std::size_t write_bytes_max = 250'000'000;
+constexpr char snapshots_mark = 's';  // begins the digits of snapshots
 
 [[nodiscard]] std::string_view entity_of(const write_request& request) {
   return std::visit([](const auto* each) { return std::string_view(each->entity); }, request);
@@ -57,6 +58,9 @@ class write_round {
     }
   }
   void add(const detail::save_request& request) {
+    saving_writers_.add(request.writer ? std::string_view(request.writer->group)
+                                       : std::string_view());
+    saving_epochs_.add(request.writer ? stored_bound(request.writer->epoch) : 0);
     saved_names_.add(request.entity);
     saved_sequences_.add(stored_bound(request.snapshot.sequence));
     saved_types_.add(types_->id_of(request.snapshot.state.type));
@@ -72,16 +76,11 @@ class write_round {
     deleted_sequences_.add(stored_bound(request.sequence));
   }
 
-  // Each result has one text: the digits of the appends, or an empty one.
+  // Each result has one text: the digits of the appends, or those of the snapshots.
   [[nodiscard]] std::string statements(session& database) const {
     std::string sql = appends_ == 0 ? std::string() : append_statement(database);
     if (!saved_names_.empty()) {
-      sql +=
-          "SELECT string_agg(casty.save_snapshot(name, sequence, type, state, keep)::text, '') "
-          "FROM unnest(" +
-          saved_names_.literal("bytea") + ',' + saved_sequences_.literal("bigint") + ',' +
-          saved_types_.literal("integer") + ',' + states_.literal("bytea") + ',' +
-          kept_.literal("bigint") + ") AS saved(name, sequence, type, state, keep);";
+      sql += save_statement(database);
     }
     if (!skipping_names_.empty()) {
       sql += "INSERT INTO casty.entities(name, last) SELECT * FROM unnest(" +
@@ -106,6 +105,22 @@ class write_round {
   [[nodiscard]] std::string event_arrays() const {
     return places_.literal("integer") + ',' + sequences_.literal("bigint") + ',' +
            event_types_.literal("integer") + ',' + payloads_.literal("bytea");
+  }
+
+  // Layout 1 has no writers. The function returns an empty text.
+  [[nodiscard]] std::string save_statement(const session& database) const {
+    const char* const is_replaced =
+        database.known_layout() == layout::without_writers
+            ? "false"
+            : "epoch < (SELECT known.epoch FROM casty.writers AS known WHERE known.name = writer)";
+    return std::string("SELECT '") + snapshots_mark + "' || string_agg(CASE WHEN " + is_replaced +
+           " THEN '2' ELSE concat('0', casty.save_snapshot(name, sequence, type, state, keep)) "
+           "END, '' ORDER BY place) FROM unnest(" +
+           saving_writers_.literal("bytea") + ',' + saving_epochs_.literal("bigint") + ',' +
+           saved_names_.literal("bytea") + ',' + saved_sequences_.literal("bigint") + ',' +
+           saved_types_.literal("integer") + ',' + states_.literal("bytea") + ',' +
+           kept_.literal("bigint") +
+           ") WITH ORDINALITY AS saved(writer, epoch, name, sequence, type, state, keep, place);";
   }
 
   // The server keeps the plans of a function, so a call is the faster way.
@@ -172,22 +187,26 @@ class write_round {
   std::int64_t appends_ = 0;
   array_text writers_, epochs_, names_, previous_, counts_;
   array_text places_, sequences_, event_types_, payloads_, times_;  // a place is an append, from 1
-  array_text saved_names_, saved_sequences_, saved_types_, states_, kept_;
+  array_text saving_writers_, saving_epochs_, saved_names_, saved_sequences_, saved_types_, states_,
+      kept_;
   array_text deleted_names_, deleted_sequences_, skipping_names_, skipped_sequences_;
 };
 
-[[nodiscard]] std::vector<write_result> results_in(const std::vector<rows>& results,
-                                                   std::size_t expected) {
-  std::vector<write_result> digits;
+[[nodiscard]] write_results results_in(const std::vector<rows>& results, std::size_t appends,
+                                       std::size_t snapshots) {
+  write_results found;
   for (const rows& each : results) {
-    for (const char digit : each.count() == 0 ? std::string_view() : each.text(0, 0)) {
-      digits.push_back(static_cast<write_result>(digit));
+    const std::string_view text = each.count() == 0 ? std::string_view() : each.text(0, 0);
+    const bool is_of_snapshots = text.starts_with(snapshots_mark);
+    for (const char digit : text.substr(is_of_snapshots ? 1 : 0)) {
+      (is_of_snapshots ? found.of_snapshots : found.of_appends)
+          .push_back(static_cast<write_result>(digit));
     }
   }
-  if (digits.size() != expected) {
+  if (found.of_appends.size() != appends || found.of_snapshots.size() != snapshots) {
     throw failure(errc::unavailable, "the server has not returned a result for each write", false);
   }
-  return digits;
+  return found;
 }
 
 }  // namespace
@@ -210,13 +229,14 @@ std::uint64_t write_planner::transaction_of(const write_request& request) {
   return transaction_;
 }
 
-std::vector<write_result> run_writes(session& database, type_table& types,
-                                     std::span<const write_request> requests) {
+write_results run_writes(session& database, type_table& types,
+                         std::span<const write_request> requests) {
   database.want_times();
   std::string sql;
   write_round round(types);
   std::unordered_set<std::string_view> entities;
   std::size_t appends = 0;
+  std::size_t snapshots = 0;
   bool is_exclusive = false;
   bool deletes = false;
   for (const write_request& each : requests) {
@@ -232,13 +252,14 @@ std::vector<write_result> run_writes(session& database, type_table& types,
     }
     std::visit([&](const auto* request) { round.add(*request); }, each);
     appends += std::holds_alternative<const detail::append_request*>(each) ? 1U : 0U;
+    snapshots += std::holds_alternative<const detail::save_request*>(each) ? 1U : 0U;
     deletes = deletes || std::holds_alternative<const detail::delete_request*>(each);
     // The cut of an export must not get a position between two events of one write.
     is_exclusive = is_exclusive || entity_of(each).starts_with(detail::status_prefix);
   }
   sql += round.statements(database);
   const work_length length = deletes ? work_length::lengthy : work_length::brief;
-  return results_in(database.append(sql, is_exclusive, length), appends);
+  return results_in(database.append(sql, is_exclusive, length), appends, snapshots);
 }
 
 // Only a new epoch needs the lock, with which `casty.admit` waits for the former writer.
@@ -252,13 +273,15 @@ std::vector<write_result> run_admissions(session& database,
     epochs.add(stored_bound(each->epoch));
   }
   return results_in(
-      database.write("SELECT string_agg(CASE WHEN epoch = wanted THEN '0' WHEN epoch > wanted THEN "
-                     "'2' WHEN casty.admit(name, wanted) THEN '0' ELSE '2' END, '' ORDER BY place) "
-                     "FROM unnest(" +
-                     groups.literal("bytea") + ',' + epochs.literal("bigint") +
-                     ") WITH ORDINALITY AS asked(name, wanted, place) "
-                     "LEFT JOIN casty.writers USING(name)"),
-      writers.size());
+             database.write(
+                 "SELECT string_agg(CASE WHEN epoch = wanted THEN '0' WHEN epoch > wanted THEN "
+                 "'2' WHEN casty.admit(name, wanted) THEN '0' ELSE '2' END, '' ORDER BY place) "
+                 "FROM unnest(" +
+                 groups.literal("bytea") + ',' + epochs.literal("bigint") +
+                 ") WITH ORDINALITY AS asked(name, wanted, place) "
+                 "LEFT JOIN casty.writers USING(name)"),
+             writers.size(), 0)
+      .of_appends;
 }
 
 }  // namespace casty::postgres

@@ -20,8 +20,14 @@ namespace casty::postgres {
 using write_request = std::variant<const detail::append_request*, const detail::save_request*,
                                    const detail::delete_request*>;
 
-/// The result of an append or an admission is one digit.
+/// The result of an append, a snapshot or an admission is one digit.
 enum class write_result : std::uint8_t { stored = '0', not_next = '1', replaced = '2' };
+
+/// In the order of the requests.
+struct write_results {
+  std::vector<write_result> of_appends = {};
+  std::vector<write_result> of_snapshots = {};
+};
 
 /// With so many digits and rounds, the results of a transaction fit into the 8 KiB that the server
 /// buffers. So it never waits for its client while it has a lock.
@@ -42,10 +48,10 @@ class write_planner {
   std::unordered_set<std::string_view> entities_;  // of the last round
 };
 
-/// Runs the writes as one transaction, within `session::use`. Returns a result for each append.
-[[nodiscard]] std::vector<write_result> run_writes(session& database, type_table& types,
-                                                   std::span<const write_request> requests);
-/// The same for admissions.
+/// Runs the writes as one transaction, within `session::use`.
+[[nodiscard]] write_results run_writes(session& database, type_table& types,
+                                       std::span<const write_request> requests);
+/// Likewise. Returns a result for each admission.
 [[nodiscard]] std::vector<write_result> run_admissions(
     session& database, std::span<const journal_writer* const> writers);
 

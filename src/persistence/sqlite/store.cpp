@@ -447,7 +447,7 @@ event_page store::run(const detail::load_request& request) {
 
 journal_status store::run(const detail::save_request& request) {
   require_plain_data();
-  const auto& [entity, snapshot, keep] = request;
+  const auto& [entity, snapshot, keep, writer] = request;
   const std::int64_t id = find_or_make(entity).id;
   insert(sql_->snapshot, entity, id, snapshot.sequence, snapshot.state);
   sql_->old_snapshots.bind(id, std::int64_t{keep}).step();

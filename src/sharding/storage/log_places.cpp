@@ -6,6 +6,7 @@
 #include "casty/runtime/context.hpp"
 #include "casty/runtime/detail/exception_text.hpp"
 #include "core/reject_if.hpp"
+#include "persistence/fenced_snapshots.hpp"
 #include "persistence/log/entity_log.hpp"
 #include "persistence/log/timed_calls.hpp"
 #include "persistence/streams/stream_record.hpp"
@@ -189,6 +190,17 @@ void fenced_place::send(const write& sent, std::vector<stored_value>& events,
                         reply_to<journal_status>&& done) const {
   sent.named->persist_as({token_->group, sent.options.epoch, token_->may_move}, sent.id,
                          sent.previous, std::move(events), std::move(done));
+}
+
+// A stream gives each record the epoch of its shard itself, and a file has only one user.
+void fenced_place::save_snapshot(const entity_log& log, stored_snapshot&& snapshot,
+                                 std::uint32_t keep, reply_to<journal_status>&& done) const {
+  if (auto* const fenced = dynamic_cast<detail::fenced_snapshots*>(&*store(log))) {
+    fenced->save_snapshot_as({token_->group, access().epoch(), token_->may_move}, log.id(),
+                             std::move(snapshot), keep, std::move(done));
+  } else {
+    limited_place::save_snapshot(log, std::move(snapshot), keep, std::move(done));
+  }
 }
 
 // The node lets all entities wait while their journal is unavailable.

@@ -65,12 +65,14 @@ class limited_place : public detail::log_place {
 };
 
 /// In a journal that several nodes share, a former owner may still write. So a log first becomes
-/// the writer of its shard, and the journal refuses each append with an earlier epoch.
+/// the writer of its shard, and the journal refuses each write with an earlier epoch.
 class fenced_place : public limited_place {
  public:
   fenced_place(const shard_access& access, const detail::fencing_token& token) noexcept
       : limited_place(access, &token.epoch), token_(&token) {}
 
+  void save_snapshot(const detail::entity_log& log, stored_snapshot&& snapshot, std::uint32_t keep,
+                     reply_to<journal_status>&& done) const final;
   void call_failed(const detail::entity_log& log, const error& failure) const final;
   [[nodiscard]] bool has_lease() const noexcept final { return token_->host->has_lease(); }
 

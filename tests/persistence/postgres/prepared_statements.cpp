@@ -34,7 +34,8 @@ class appender {
       writes.emplace_back(&requests.back());
     }
     std::vector<casty::postgres::write_result> results;
-    session_.use([&] { results = casty::postgres::run_writes(session_, types_, writes); });
+    session_.use(
+        [&] { results = casty::postgres::run_writes(session_, types_, writes).of_appends; });
     last_[entity] += count;
     return results == std::vector(count, casty::postgres::write_result::stored);
   }

@@ -4,13 +4,17 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include <doctest/doctest.h>
 
 #include "casty/config/load.hpp"
 #include "casty/sharding/watching.hpp"
+#include "persistence/fenced_snapshots.hpp"
+#include "support/faulty_journal.hpp"
 #include "support/node_findings.hpp"
 #include "support/recorded_log.hpp"
 #include "support/till_kit.hpp"
@@ -407,6 +411,54 @@ TEST_CASE("sharding/walk: only the edition discards the snapshot of a former pol
       });
     }
   }
+}
+
+// Records the writers of snapshots, and can refuse them as if another node owned the shard.
+struct fencing_journal final : faulty_journal, casty::detail::fenced_snapshots {
+  fencing_journal() : faulty_journal(casty::in_memory_journal()) {}
+
+  void admit(const casty::journal_writer& writer,
+             casty::reply_to<casty::journal_status> done) override {
+    admitted = writer;
+    done.tell({});
+  }
+  void save_snapshot_as(const casty::journal_writer& writer, std::string_view entity,
+                        casty::stored_snapshot snapshot, std::uint32_t keep,
+                        casty::reply_to<casty::journal_status> done) override {
+    CHECK(writer.group == admitted.group);
+    CHECK(writer.epoch == admitted.epoch);
+    if (is_replaced) {
+      done.tell({casty::errc::conflict, "another node owns the shard"});
+    } else {
+      save_snapshot(entity, std::move(snapshot), keep, std::move(done));
+    }
+  }
+
+  casty::journal_writer admitted;
+  bool is_replaced = false;
+};
+
+TEST_CASE("sharding/walk: a correction counts only if the journal accepts the epoch of its owner") {
+  const auto database = std::make_shared<fencing_journal>();
+  service s;
+  s.next.options.journal = casty::journal(database);
+  s.run_in("memory", [&] {
+    s.score(300);
+    s.next.rate = 2;
+    database->is_replaced = true;
+    s.deploy();
+    s.wait();
+    CHECK(s.metric("casty_walk_corrections_total") == 0);
+    CHECK(s.metric("casty_walk_shards_left") == 1);
+
+    database->is_replaced = false;
+    s.wait();
+
+    CHECK(s.metric("casty_walk_shards_left") == 0);
+    s.deploy("1");
+    CHECK(s.points() == 600);
+    CHECK(s.shared.applied == 0);
+  });
 }
 
 TEST_CASE("sharding/walk: it waits for one version, and repairs what a canary has saved") {
