@@ -540,6 +540,7 @@ unit_tests = {
     'persistence/sqlite/stream_file.cpp',
     'persistence/sqlite/stream_rows.cpp',
     'persistence/sqlite/stream_tables.cpp',
+    'persistence/sqlite/sync_guard.cpp',
     'persistence/sqlite_backup.cpp',
     'persistence/sqlite_journal.cpp',
     'persistence/sqlite_journal_crash.cpp',

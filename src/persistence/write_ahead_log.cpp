@@ -8,7 +8,7 @@
 #include <span>
 #include <vector>
 
-#include "persistence/store_requests.hpp"
+#include "persistence/sqlite/database.hpp"
 
 namespace casty::detail {
 
@@ -60,7 +60,7 @@ std::vector<char> content_of_log(const std::string& path) {
     std::ifstream file(path, std::ios::binary);
     return {std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
   } catch (const std::ios_base::failure&) {
-    throw store_failure(errc::unavailable, path + ": disk I/O error", false);
+    throw sqlite::disk_failure(errc::unavailable, path + ": disk I/O error", false);
   }
 }
 

@@ -6,6 +6,7 @@
 #include <cstring>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,7 @@
 #include "casty/testkit/seeds.hpp"
 #include "casty/testkit/test_system.hpp"
 #include "persistence/sqlite/store.hpp"
+#include "persistence/sqlite/sync_guard.hpp"
 
 namespace casty::testkit {
 
@@ -49,6 +51,7 @@ struct faulty_disk::content {
   std::mutex mutex;
   std::string name;
   sqlite3_vfs vfs = {};
+  std::optional<sqlite::sync_guard> guard;  // over `vfs`, as over a real disk
   std::map<std::string, file> files;
   seeded_random random;
   std::uint64_t writes = 0;
@@ -226,10 +229,10 @@ faulty_disk::faulty_disk(std::uint64_t seed) : content_(std::make_unique<content
     }
     return count;
   };
-  ::sqlite3_vfs_register(&content_->vfs, 0);
+  content_->guard.emplace(content_->vfs, content_->name);
 }
 
-faulty_disk::~faulty_disk() { ::sqlite3_vfs_unregister(&content_->vfs); }
+faulty_disk::~faulty_disk() = default;
 
 journal faulty_disk::open() {
   return sqlite::open_journal("journal.sqlite", {}, content_->name.c_str());

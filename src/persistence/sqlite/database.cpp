@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
+#include <cerrno>
 #include <filesystem>
 #include <system_error>
 #include <utility>
@@ -11,6 +12,7 @@
 #include <sqlite3.h>
 
 #include "persistence/sqlite/read_errors.hpp"
+#include "persistence/sqlite/sync_guard.hpp"
 #include "persistence/write_ahead_log.hpp"
 
 namespace casty::sqlite {
@@ -41,6 +43,18 @@ namespace {
   }
 }
 
+[[nodiscard]] bool is_error_of_disk(int code, int error_number) noexcept {
+  switch (code & 0xFF) {
+    case SQLITE_FULL:
+    case SQLITE_IOERR:
+      return true;
+    case SQLITE_CANTOPEN:
+      return error_number == ENOSPC || error_number == EDQUOT || error_number == EIO;
+    default:
+      return false;
+  }
+}
+
 // SQLite creates files that everybody may read. It gives the log the mode of the database.
 // `mknod` opens nothing: closing a descriptor would drop the locks that this process has on the
 // file.
@@ -64,6 +78,16 @@ database::database(std::string path, const char* vfs)
 void database::reopen() {
   open_.reset();
   lock_.reset();
+  files_.clear();
+  reconnect();
+}
+
+void database::reconnect() {
+  check_files();
+  if (open_ != nullptr) {
+    keep_log_at_close();
+  }
+  open_.reset();
   log_pages_ = 0;
   damage_.clear();
   open_for_writing(nullptr);
@@ -78,7 +102,7 @@ void database::open_for_writing(const char* vfs) {
   const int code = ::sqlite3_open_v2(
       path_.c_str(), &open,
       SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE,
-      vfs == nullptr ? read_checking_vfs() : vfs);  // without SQLite's locks
+      vfs == nullptr ? guarded_vfs() : vfs);  // without SQLite's locks
   open_.reset(open);
   if (code != SQLITE_OK) {
     fail(code);
@@ -124,7 +148,8 @@ database::database(std::string path, for_reading /*mode*/)
 // SQLite has not used the content of the file yet.
 void database::lock_file(const placed_file& opened) {
   // The name is empty for a database in memory.
-  if (const char* const file = ::sqlite3_db_filename(open_.get(), "main"); *file != '\0') {
+  if (const char* const file = ::sqlite3_db_filename(open_.get(), "main");
+      *file != '\0' && !lock_) {
     lock_.emplace(file, path_);
   }
   // Otherwise the connection and the lock might have different files.
@@ -137,14 +162,26 @@ void database::lock_file(const placed_file& opened) {
 }
 
 void database::fail(int code) const {
-  const bool is_final = code == SQLITE_IOERR_FSYNC || code == SQLITE_IOERR_DIR_FSYNC;
   const std::string problem =
       std::string(open_ == nullptr ? ::sqlite3_errstr(code) : ::sqlite3_errmsg(open_.get())) +
       hint_for(code);
   if (meaning_of(code) == errc::corrupt) {
     fail_damaged(problem);
   }
-  throw failure(meaning_of(code), path_ + ": " + problem, is_final);
+  if (!is_error_of_disk(code, open_ == nullptr ? 0 : ::sqlite3_system_errno(open_.get()))) {
+    throw failure(meaning_of(code), path_ + ": " + problem, false);
+  }
+  if (code == SQLITE_IOERR_FSYNC || code == SQLITE_IOERR_DIR_FSYNC) {
+    fail_sync(problem + " in a sync");
+  }
+  const bool is_failed_write = code == SQLITE_IOERR_WRITE || code == SQLITE_IOERR_TRUNCATE;
+  throw disk_failure(meaning_of(code), path_ + ": " + problem, reconnects_ && is_failed_write);
+}
+
+void database::fail_sync(const std::string& problem) const {
+  const char* const remedy =
+      reconnects_ ? "" : "; check the disk, and then open the file again, or restart the program";
+  throw disk_failure(errc::unavailable, path_ + ": " + problem + remedy, true);
 }
 
 void database::fail_damaged(const std::string& problem) const {
@@ -213,7 +250,7 @@ void database::run_check(std::string_view pragma) {
   const std::uint64_t earlier_failures = failed_reads();
   const std::string found = text("PRAGMA " + std::string(pragma) + "(1)");
   if (failed_reads() != earlier_failures) {
-    throw failure(errc::unavailable, path_ + ": disk I/O error", false);
+    throw disk_failure(errc::unavailable, path_ + ": disk I/O error", false);
   }
   if (found != "ok") {
     fail_damaged(found);
@@ -263,7 +300,7 @@ void database::sync_log() {
                          static_cast<void*>(&log));
   if (log != nullptr && log->pMethods != nullptr &&
       log->pMethods->xSync(log, SQLITE_SYNC_NORMAL) != SQLITE_OK) {
-    throw failure(errc::unavailable, path_ + ": its write-ahead log cannot be synced", true);
+    fail_sync("its write-ahead log cannot be synced");
   }
 }
 
@@ -295,7 +332,7 @@ database::placed_file database::file_at(const char* path) {
   }
   struct stat found = {};
   return ::stat(path, &found) == 0 ? placed_file{path, found.st_dev, found.st_ino}
-                                   : placed_file{path};
+                                   : placed_file{path, 0, 0, errno};
 }
 
 void database::remember_files() {
@@ -306,12 +343,19 @@ void database::remember_files() {
 // `SQLITE_FCNTL_HAS_MOVED` does not check the write-ahead log, which contains the newest commits.
 void database::check_files() const {
   for (const placed_file& each : files_) {
-    if (each.inode == 0 || each != file_at(each.path.c_str())) {
-      throw failure(errc::unavailable,
-                    each.path +
-                        ": it was deleted, moved or replaced while it was open; put it back, and "
-                        "open the journal again",
-                    true);
+    const placed_file found = file_at(each.path.c_str());
+    if (found.error_number == EIO || found.error_number == ESTALE) {
+      throw disk_failure(errc::unavailable,
+                         each.path + ": " + std::generic_category().message(found.error_number),
+                         true);
+    }
+    if (each.inode == 0 || each != found) {
+      throw moved_file(
+          errc::unavailable,
+          each.path +
+              ": it was deleted, moved or replaced while it was open; put it back, and "
+              "open the journal again",
+          true);
     }
   }
 }

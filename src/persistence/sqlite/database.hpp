@@ -21,9 +21,19 @@ struct sqlite3_stmt;
 
 namespace casty::sqlite {
 
-// A failure of SQLite. After a disk has failed to sync, its results for later writes cannot be
-// trusted (Rebello et al. 2020, "Can applications recover from fsync failures?").
 using failure = detail::store_failure;
+
+/// The disk is full, or has reported an error. Unlike damage or a refusal, that may pass.
+class disk_failure : public failure {
+ public:
+  using failure::failure;
+};
+
+/// The file or its log is no longer at its path.
+class moved_file : public failure {
+ public:
+  using failure::failure;
+};
 
 class statement;
 
@@ -43,6 +53,12 @@ class database {
   /// Closes the connection, and opens the file that is at its path now. No statement may exist.
   /// Only for the default `vfs`.
   void reopen();
+  /// Closes the connection without a checkpoint, and opens the same file again, while the lock
+  /// stays. No statement may exist. After a failure, only another attempt may follow.
+  void reconnect();
+  /// The owner will `reconnect` after a final failure. Each failed write is final then, unless the
+  /// disk is full. Otherwise only a failed sync is final.
+  void expect_reconnects() noexcept { reconnects_ = true; }
 
   /// @throws  `failure` with corrupt if the file lacks a table or column of the statement.
   [[nodiscard]] statement prepare(std::string_view sql);
@@ -82,8 +98,9 @@ class database {
   void report_to(detail::thread_progress& progress) noexcept;
   /// Remembers which files are at the paths of the database and of its log.
   void remember_files();
-  /// @throws  `failure`, a final one, if one of these files was deleted, moved or replaced since.
-  ///          The next process would not find what is written to the open file.
+  /// @throws  `moved_file`, a final failure, if one of these files was deleted, moved or replaced.
+  ///          The next process would not find what is written to the open file. `disk_failure`,
+  ///          also a final one, if the disk cannot tell.
   void check_files() const;
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
   [[nodiscard]] sqlite3* handle() const noexcept { return open_.get(); }
@@ -104,6 +121,7 @@ class database {
     std::string path;
     std::uint64_t device = 0;
     std::uint64_t inode = 0;
+    int error_number = 0;  // why there is no inode
 
     friend bool operator==(const placed_file&, const placed_file&) = default;
   };
@@ -111,9 +129,11 @@ class database {
   [[nodiscard]] static placed_file file_at(const char* path);
   void open_for_writing(const char* vfs);
   void lock_file(const placed_file& opened);
+  [[noreturn]] void fail_sync(const std::string& problem) const;
 
   std::string path_;
   bool is_on_this_machine_;
+  bool reconnects_ = false;
   std::vector<placed_file> files_;
   int log_pages_ = 0;
   std::uint64_t checkpoints_ = 0;
