@@ -534,6 +534,7 @@ unit_tests = {
     'persistence/sqlite/file_purge.cpp',
     'persistence/sqlite/file_replacement.cpp',
     'persistence/sqlite/log_buffer.cpp',
+    'persistence/sqlite/node_storage.cpp',
     'persistence/sqlite/page_scrubber.cpp',
     'persistence/sqlite/plain_tables.cpp',
     'persistence/sqlite/read_errors.cpp',

@@ -56,6 +56,8 @@ namespace casty::detail {
 ///                  `has_background_work(is_ending)`. If it throws, the journal refuses all later
 ///                  operations. Such a journal calls `give_up_background_work(status)` instead.
 ///                  An idle writer asks again at `background_deadline()`, if there is one.
+///                - `reopen()` ends the refusal of all operations, unless it throws. It is called
+///                  after each `reopen_delay()`, if there is one, but not after damage.
 ///                - `step_timeout()` and `report_to(progress)`, for a store whose calls may hang.
 template <class Store>
 class group_writer {
@@ -219,13 +221,14 @@ class group_writer {
   // Makes one step. False if there was nothing to do.
   [[nodiscard]] bool work_in_background() {
     if constexpr (requires { store_.work_in_background(); }) {
+      reopen_if_due();
       if (is_broken_) {
         store_.give_up_background_work(*is_broken_);
       } else if (store_.has_background_work(has_ended())) {
         try {
           store_.work_in_background();
         } catch (const std::exception& failed) {
-          is_broken_ = status_of(failed);
+          close(status_of(failed));
         }
         return true;
       }
@@ -233,9 +236,35 @@ class group_writer {
     return false;
   }
 
+  void close(journal_status status) {
+    reopen_at_.reset();
+    if constexpr (requires { store_.reopen(); }) {
+      if (const auto delay = store_.reopen_delay(); delay && status.failure != errc::corrupt) {
+        reopen_at_ = std::chrono::steady_clock::now() + *delay;
+      }
+    }
+    is_broken_ = std::move(status);
+  }
+
+  // It runs between groups, so an operation with an unknown outcome is never repeated.
+  void reopen_if_due() {
+    if constexpr (requires { store_.reopen(); }) {
+      if (!reopen_at_ || std::chrono::steady_clock::now() < *reopen_at_) {
+        return;
+      }
+      try {
+        store_.reopen();
+        is_broken_.reset();
+        reopen_at_.reset();
+      } catch (const std::exception& failed) {
+        close(status_of(failed));
+      }
+    }
+  }
+
   [[nodiscard]] std::optional<std::chrono::steady_clock::time_point> background_deadline() const {
     if constexpr (requires { store_.background_deadline(); }) {
-      return is_broken_ ? std::nullopt : store_.background_deadline();
+      return is_broken_ ? reopen_at_ : store_.background_deadline();
     }
     return std::nullopt;
   }
@@ -293,7 +322,7 @@ class group_writer {
       try {
         store_.after_commit();
       } catch (const std::exception& failed) {
-        is_broken_ = status_of(failed);
+        close(status_of(failed));
       }
     }
     return std::nullopt;
@@ -304,8 +333,6 @@ class group_writer {
     return {failed == nullptr ? errc::unavailable : failed->code(), failure.what()};
   }
 
-  // After a failed sync nothing is written any more. A later sync might succeed, although the data
-  // of the failed one is lost.
   [[nodiscard]] journal_status undo(const std::exception& failure) {
     is_undone_ = store_.roll_back();
     journal_status status = status_of(failure);
@@ -315,7 +342,7 @@ class group_writer {
       is_final = is_final || (store_.is_down() && has_ended());
     }
     if (is_final) {
-      is_broken_ = status;
+      close(status);
     }
     return status;
   }
@@ -327,6 +354,7 @@ class group_writer {
   const std::size_t group_max_;
   Store store_;                              // used only by the writer's thread
   std::optional<journal_status> is_broken_;  // writer's thread only: why nothing is written now
+  std::optional<std::chrono::steady_clock::time_point> reopen_at_;  // likewise
   bool is_undone_ = true;  // writer's thread only: the last failed transaction was undone
   std::atomic<std::uint64_t> commits_ = 0;
   returning_writers returns_;

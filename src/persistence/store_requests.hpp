@@ -13,7 +13,7 @@
 
 namespace casty::detail {
 
-// A failure of a store. After a final failure, the store is not used again.
+// A failure of a store. After a final failure, the store is not used again, unless it can reopen.
 class store_failure : public error {
  public:
   store_failure(errc code, std::string_view detail, bool is_final) noexcept

@@ -6,9 +6,9 @@
 
 #include "casty/cluster/options.hpp"
 #include "casty/config/settings.hpp"
-#include "casty/persistence/sqlite_journal.hpp"
 #include "cluster/services/storage_place.hpp"
 #include "core/reject_if.hpp"
+#include "persistence/sqlite/node_storage.hpp"
 #ifdef CASTY_HAS_POSTGRES
 #include "persistence/postgres/open_journal.hpp"
 #endif
@@ -19,9 +19,10 @@ namespace {
 
 constexpr std::string_view sqlite_scheme = "sqlite:";
 
-journal open_real(storage_engine engine, const std::string& place) {
+journal open_real(storage_engine engine, const std::string& place, const logger& log) {
   if (engine != storage_engine::postgres) {
-    return engine == storage_engine::sqlite ? sqlite_journal(place) : in_memory_journal();
+    return engine == storage_engine::sqlite ? sqlite::open_storage(place, log)
+                                            : in_memory_journal();
   }
 #ifdef CASTY_HAS_POSTGRES
   return postgres::open_storage(place);
@@ -129,7 +130,7 @@ journal node_hosting::open_checked(storage_engine engine, const std::string& pla
                 "; restore the former value, or move the data with casty cluster export and "
                 "import; if the new storage has the data, delete storage.txt in the data_dir '" +
                 data_dir_ + "'; to begin empty, empty that folder on all nodes");
-  journal opened = open_real(engine, place);
+  journal opened = open_real(engine, place, log);
   log.info("the node has opened its storage", {{"storage", shown}});
   findings->watch(engine, place, log);
   if (!data_dir_.empty() && former != shown) {

@@ -38,6 +38,25 @@ store::store(const std::string& path, const sqlite_options& options, const char*
       purge_(file_, streams_, limits),
       checkpoint_at_(log_pages_max),
       waits_for_disk_(options.waits_for_disk) {
+  if (limits.reopen_delay) {
+    file_.expect_reconnects();
+  }
+  open_or_replace_file();
+  contents_ = contents_of(file_);
+  notes_ = notes_in(file_);
+}
+
+// A new process may read a log that it cannot confirm. This one knows that the log is in doubt.
+void store::reopen() {
+  release_statements({errc::unavailable, file_.path() + ": it is opened again"});
+  damage_.clear();
+  file_.reconnect();
+  open_or_replace_file();
+  file_.sync_log();
+  checkpoint_at_ = log_pages_max;
+}
+
+void store::open_or_replace_file() {
   try {
     open_file();
   } catch (const failure& failed) {
@@ -49,16 +68,17 @@ store::store(const std::string& path, const sqlite_options& options, const char*
       throw;
     }
     const std::string_view text = detail::detail_of(failed);
-    damage_ = text.substr(0, text.find("; ", path.size()));  // its remedies do not apply
+    damage_ = text.substr(0, text.find("; ", file_.path().size()));  // its remedies do not apply
   }
   if (awaits_replacement()) {
     replace_damaged_file();
   }
-  contents_ = contents_of(file_);
-  notes_ = notes_in(file_);
 }
 
 void store::open_file() {
+  if (progress_ != nullptr) {
+    file_.report_to(*progress_);
+  }
   prepare_file();
   if (!file_.real_path().empty()) {
     file_.remember_files();
@@ -130,19 +150,20 @@ void store::replace_damaged_file() {
     throw failure(errc::corrupt, damage_, true);
   }
   const replacement done = replace_file(file_, damage_, limits_);
-  streams_.close({errc::corrupt, std::exchange(damage_, {})});
+  release_statements({errc::corrupt, std::exchange(damage_, {})});
   streams_.note_replacement(done);
-  sql_.reset();
-  mark_.reset();
   try {
     file_.reopen();
-    if (progress_ != nullptr) {
-      file_.report_to(*progress_);
-    }
     open_file();
   } catch (const error& failed) {
     throw failure(failed.code(), detail::detail_of(failed), true);
   }
+}
+
+void store::release_statements(const journal_status& status) {
+  streams_.close(status);
+  sql_.reset();
+  mark_.reset();
 }
 
 void store::require_plain_data() const {
@@ -243,10 +264,10 @@ void store::work_in_background() {
     remove_deleted_data();
   } catch (const failure& failed) {
     roll_back();
+    purge_.fail(failed.code());
     if (failed.is_final()) {
       throw;
     }
-    purge_.fail(failed.code());
     return;
   }
   after_commit();
@@ -287,8 +308,7 @@ void store::remove_deleted_data() {
 }
 
 // After a failed checkpoint, everything stays in the log, where it is equally safe. The next
-// attempt follows when the log has grown by as much again. A disk that has failed to sync is not
-// trusted any more.
+// attempt follows when the log has grown by as much again.
 void store::after_commit() {
   if (file_.log_pages() < checkpoint_at_) {
     return;
@@ -311,7 +331,7 @@ bool store::roll_back() noexcept {
   entities_.clear();
   ids_.clear();
   types_.clear();
-  if (sql_ == nullptr) {  // the replacement of the file has failed
+  if (sql_ == nullptr) {  // the file could not be opened again
     return true;
   }
   if (file_.in_transaction()) {

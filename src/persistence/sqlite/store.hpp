@@ -116,6 +116,12 @@ class store {
     file_.report_to(progress);
   }
 
+  [[nodiscard]] std::optional<std::chrono::milliseconds> reopen_delay() const noexcept {
+    return limits_.reopen_delay;
+  }
+  /// After a final failure. On success, everything that the store shows is durable.
+  void reopen();
+
   void begin();
   void commit();
   /// Makes checkpoints while no caller waits. If it throws, the journal refuses all later
@@ -136,11 +142,13 @@ class store {
     std::uint64_t checksum;
   };
 
+  void open_or_replace_file();
   void open_file();
   void prepare_file();
   /// Call it after a failure. True if the file is damaged, and the next `describe` replaces it.
   bool awaits_replacement() noexcept;
   void replace_damaged_file();
+  void release_statements(const journal_status& status);
   void continue_check();
   void require_plain_data() const;
   void begin_step() noexcept;

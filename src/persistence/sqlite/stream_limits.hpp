@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 namespace casty::sqlite {
 
@@ -52,6 +53,9 @@ struct stream_limits {
   bool replaces_damaged_file = true;
   /// Such a program may also open the copy of an archive.
   bool opens_archive = false;
+  /// The storage of a node tries to open its file again, this time after each error of its disk.
+  /// Empty: the journal stays closed after a failed sync.
+  std::optional<std::chrono::milliseconds> reopen_delay = {};
 };
 
 }  // namespace casty::sqlite

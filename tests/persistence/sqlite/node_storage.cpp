@@ -1,0 +1,118 @@
+// The storage of a node on a disk that fails for a while.
+#include "persistence/sqlite/node_storage.hpp"
+
+#include <cerrno>
+#include <chrono>
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <future>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+#include "casty/persistence/sqlite_journal.hpp"
+#include "persistence/sqlite/store.hpp"
+#include "support/failing_writes.hpp"
+#include "support/folder.hpp"
+#include "testkit/blocking_journal.hpp"
+
+namespace node_storage_test {
+
+using namespace std::chrono_literals;
+using casty::errc;
+using casty::testkit::blocking_journal;
+using doctest::Contains;
+using support::failing_writes;
+
+std::vector<casty::stored_value> one_event() { return {casty::stored_value::of(std::int64_t{1})}; }
+
+void await(const std::function<bool()>& holds) {
+  while (!holds()) {
+    std::this_thread::yield();
+  }
+}
+
+struct storage_file {
+  // Without a delay, an attempt to open the file follows each refused operation.
+  [[nodiscard]] casty::journal open() const {
+    return casty::sqlite::open_journal(path, {}, nullptr, {.reopen_delay = 0ms});
+  }
+
+  failing_writes writes;
+  support::folder folder;
+  std::string path = folder.file("events.db");
+};
+
+TEST_CASE_FIXTURE(storage_file,
+                  "persistence/sqlite/node_storage: it keeps its lock, and continues by itself") {
+  blocking_journal journal(open());
+  REQUIRE_FALSE(journal.persist("a", 0, one_event()).failed());
+
+  failing_writes::begin(EIO);
+  CHECK(journal.persist("a", 1, one_event()).failure == errc::unavailable);
+  for (int attempt = 0; attempt < 5; ++attempt) {
+    await([earlier = failing_writes::count()] { return failing_writes::count() != earlier; });
+    CHECK(journal.load("a", 0).status.failure == errc::unavailable);
+    CHECK_THROWS_WITH((void)casty::sqlite_journal(path), Contains("database is locked"));
+  }
+  failing_writes::end();
+
+  await([&] { return !journal.load("a", 0).status.failed(); });
+  CHECK(journal.persist("a", 1, one_event()).detail == "");
+  CHECK(journal.load("a", 0).events.size() == 2);
+}
+
+TEST_CASE_FIXTURE(storage_file, "persistence/sqlite/node_storage: a used-up quota is a full disk") {
+  blocking_journal journal(open());
+  REQUIRE_FALSE(journal.persist("a", 0, one_event()).failed());
+
+  failing_writes::begin(EDQUOT);
+  CHECK(journal.persist("a", 1, one_event()).failure == errc::full);
+  CHECK(journal.load("a", 0).events.size() == 1);
+  failing_writes::end();
+
+  CHECK(journal.persist("a", 1, one_event()).detail == "");
+}
+
+TEST_CASE_FIXTURE(storage_file,
+                  "persistence/sqlite/node_storage: it opens no other file than its own") {
+  namespace fs = std::filesystem;
+  blocking_journal journal(open());
+  REQUIRE_FALSE(journal.persist("a", 0, one_event()).failed());
+
+  fs::rename(path + "-wal", folder.file("aside"));
+  CHECK(journal.persist("b", 0, one_event()).failure == errc::unavailable);
+  CHECK(journal.load("a", 0).status.detail.c_str() == Contains("deleted, moved or replaced"));
+  CHECK_FALSE(fs::exists(path + "-wal"));
+  fs::rename(folder.file("aside"), path + "-wal");
+
+  await([&] { return !journal.load("a", 0).status.failed(); });
+  CHECK(journal.persist("a", 1, one_event()).detail == "");
+}
+
+TEST_CASE_FIXTURE(storage_file,
+                  "persistence/sqlite/node_storage: the first opening waits for the disk") {
+  const casty::actor_system system({.workers = 1, .log = casty::log_level::off});
+  failing_writes::begin(EIO);
+  const int earlier = failing_writes::count();
+
+  std::future<casty::journal> opening = std::async(
+      std::launch::async, [&] { return casty::sqlite::open_storage(path, system.log()); });
+  await([earlier] { return failing_writes::count() != earlier; });
+  failing_writes::end();
+
+  CHECK(blocking_journal(opening.get()).persist("a", 0, one_event()).detail == "");
+}
+
+TEST_CASE_FIXTURE(storage_file, "persistence/sqlite/node_storage: a refusal does not wait") {
+  const casty::actor_system system({.workers = 1, .log = casty::log_level::off});
+  const casty::journal first = open();
+
+  CHECK_THROWS_WITH((void)casty::sqlite::open_storage(path, system.log()),
+                    Contains("database is locked"));
+}
+
+}  // namespace node_storage_test
