@@ -833,7 +833,7 @@ foreach name, listed : unit_tests
       rapidcheck,
       precompiled[is_simulation ? 'cluster' : 'unoptimized'],
       suite == 'entities' ? casty_http_dep : [],
-      suite == 'journal' ? sqlite : [],
+      suite in ['journal', 'consensus'] ? sqlite : [],
       suite == 'net' ? [libcrypto, libssl] : [],
     ],
     override_options: is_simulation ? simulation_level : unoptimized,

@@ -12,7 +12,7 @@ namespace casty::consensus {
 
 namespace {
 
-constexpr duration full_disk_pause = duration::seconds(1);
+constexpr duration failed_disk_pause = duration::seconds(1);
 // While the disk stores nothing, each leader heartbeat adds a reply.
 constexpr std::size_t waiting_messages_max = 4096;
 
@@ -115,9 +115,10 @@ void raft_driver::begin_write() {
 
 void raft_driver::finish_write(std::uint64_t number, const error* failure) {
   CASTY_CHECK(!writes_.empty() && writes_.front().number == number, "writes end in their order");
-  is_disk_full_ = failure != nullptr && failure->code() == errc::full;
-  if (is_disk_full_) {
-    write_again_at_ = host_.now() + full_disk_pause;
+  disk_failure_.reset();
+  if (failure != nullptr && failure->code() != errc::corrupt) {
+    disk_failure_ = *failure;
+    write_again_at_ = host_.now() + failed_disk_pause;
     set_timer();
   } else if (failure != nullptr) {
     failure_ = *failure;

@@ -24,8 +24,8 @@ namespace casty::consensus {
 /// - Events of the core are handled one after the other. A call within an event of `agreed_log` is
 ///   handled after it.
 /// - A message leaves when the write that it waits for is durable.
-/// - The storage gets one write at a time. If the disk is full, the write is repeated each second.
-/// - After any other failure of a write, nothing is written or sent again.
+/// - The storage gets one write at a time. A failed write is repeated each second.
+/// - If the storage has lost the log, nothing is written or sent again.
 ///
 /// @thread  The event loop.
 class raft_driver final : public agreed_log {
@@ -52,7 +52,8 @@ class raft_driver final : public agreed_log {
   /// For a member that has joined, and so learns the timing of its cluster late. Call it before the
   /// member can get a vote.
   void set_timing(const raft_timing& timing) noexcept { core_.set_timing(timing); }
-  [[nodiscard]] bool is_disk_full() const noexcept { return is_disk_full_; }
+  /// Why a write waits for its repetition.
+  [[nodiscard]] const std::optional<error>& disk_failure() const noexcept { return disk_failure_; }
 
   void propose(shared_bytes command, std::optional<std::uint64_t> term,
                std::function<void(outcome)> done) override;
@@ -87,7 +88,7 @@ class raft_driver final : public agreed_log {
   std::deque<raft_event> waiting_events_;
   bool is_stepping_ = false;
   std::deque<storage_write> writes_;  // the first one has begun
-  bool is_disk_full_ = false;
+  std::optional<error> disk_failure_;
   duration write_again_at_ = duration::max();
   std::deque<outgoing_message> waiting_messages_;  // for a write
   wire::byte_buffer encoded_;
@@ -95,7 +96,7 @@ class raft_driver final : public agreed_log {
   std::uint64_t last_request_;
   std::map<std::uint64_t, std::function<void(outcome)>> proposals_;
   duration wake_at_ = duration::max();
-  std::optional<error> failure_;  // of a write
+  std::optional<error> failure_;  // by which the log was lost
 };
 
 }  // namespace casty::consensus

@@ -26,6 +26,12 @@ struct stored_log {
   std::string note = {};  // see `keep_note`
 };
 
+/// The disk is full, or has reported an error. The log is intact, and the call may be repeated.
+class disk_outage : public error {
+ public:
+  explicit disk_outage(const error& failure) noexcept : error(failure) {}
+};
+
 /// @thread  The event loop.
 class raft_storage {
  public:
@@ -35,6 +41,8 @@ class raft_storage {
   virtual ~raft_storage() = default;
 
   /// The log of an earlier process; nothing if there is none, or if it was damaged. Blocks.
+  ///
+  /// @throws  `disk_outage`, like `create`.
   [[nodiscard]] virtual std::optional<stored_log> load() = 0;
   /// Starts a new log in place of any earlier one. Blocks.
   ///
@@ -42,8 +50,8 @@ class raft_storage {
   ///                 cluster has none.
   [[nodiscard]] virtual stored_log create(const log_identity& identity, snapshot founded) = 0;
   /// Starts a write, which takes effect completely or not at all, and after all earlier writes.
-  /// After a failure with `errc::full`, the next write must repeat this one. After any other
-  /// failure, all later writes fail.
+  /// After a failure with `errc::corrupt`, the log is lost, and all later writes fail. After any
+  /// other failure, the outcome is unknown, and the next write must repeat this one.
   virtual void write(storage_write written, write_result done) = 0;
   [[nodiscard]] virtual bool is_durable() const noexcept { return true; }
   /// Starts to store bytes of the node beside a log that was loaded or created. They are not a part

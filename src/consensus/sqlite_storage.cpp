@@ -9,6 +9,7 @@
 
 #include "casty/wire/bytes.hpp"
 #include "consensus/raft_codec.hpp"
+#include "core/error_detail.hpp"
 #include "persistence/checksum.hpp"
 #include "persistence/sqlite/database.hpp"
 #include "persistence/sqlite/log_mark.hpp"
@@ -42,35 +43,32 @@ std::int64_t checksum_of(std::int64_t id, byte_view content) noexcept {
 // After its constructor, `load` and `create`, only the disk's thread uses it.
 class sqlite_storage::log_file {
  public:
-  explicit log_file(const std::string& path)
-      : is_damaged_(casty::detail::is_write_ahead_log_damaged(path)), database_(path, nullptr) {
-    database_.execute("PRAGMA locking_mode = EXCLUSIVE");
-    const std::int64_t owner = database_.number("PRAGMA application_id");
-    is_empty_ = database_.number("SELECT count(*) FROM sqlite_schema") == 0;
-    if (owner != application_id && !(is_empty_ && owner == 0)) {
-      throw error(errc::unavailable, path + " is not an agreed log of casty; move it away");
+  // An error of the disk waits for the first use, so that the lock stays.
+  explicit log_file(const std::string& path) : database_(path, nullptr) {
+    database_.expect_reconnects();
+    try {
+      configure();
+    } catch (const sqlite::disk_failure&) {
+      needs_reconnect_ = true;
     }
-    if (const std::int64_t version = database_.number("PRAGMA user_version");
-        version > layout_version) {
-      throw error(errc::unavailable,
-                  path + " was written by a later version of casty: " + std::to_string(version));
+  }
+
+  // Runs `work` on an open file. After an error of the disk, the next use opens the file again.
+  template <class Work>
+  auto use(const Work& work) {
+    try {
+      if (needs_reconnect_) {
+        reconnect();
+      }
+      return work();
+    } catch (const sqlite::disk_failure& failed) {
+      needs_reconnect_ = needs_reconnect_ || failed.code() != errc::full;
+      throw disk_outage(failed);
     }
-    if (const std::string mode = database_.text("PRAGMA journal_mode = WAL"); mode != "wal") {
-      throw error(errc::unavailable, path + ": SQLite cannot use its write-ahead log here");
-    }
-    database_.execute("PRAGMA synchronous = FULL");
-    database_.execute("BEGIN IMMEDIATE; COMMIT");  // takes the lock
-    database_.take_checkpoints();
-    database_.remember_files();
   }
 
   [[nodiscard]] std::optional<stored_log> load() {
-    if (is_damaged_) {
-      throw error(errc::corrupt, "the write-ahead log is damaged");
-    }
-    if (sqlite::log_mark::is_log_lost(database_)) {
-      throw error(errc::corrupt, "the write-ahead log is missing");
-    }
+    check_log();
     if (is_empty_) {
       return std::nullopt;
     }
@@ -83,8 +81,7 @@ class sqlite_storage::log_file {
     read_entries(log.state);
     ++restarts_;
     log.state.restarts = restarts_;
-    database_.execute("PRAGMA wal_checkpoint(TRUNCATE)");  // see `is_write_ahead_log_damaged`
-    prepare();
+    continue_log();
     in_transaction([&] { write_head(); });
     return log;
   }
@@ -97,6 +94,7 @@ class sqlite_storage::log_file {
     has_note_ = false;
     new_note_.reset();
     statements_.reset();
+    database_.empty_log();
     in_transaction([&] {
       database_.execute("DROP TABLE IF EXISTS entries; DROP TABLE IF EXISTS facts");
       database_.execute(schema);
@@ -108,29 +106,23 @@ class sqlite_storage::log_file {
     is_empty_ = false;
   }
 
-  // A write that has failed may be on the disk or not, and so may all later ones. But without
-  // space, SQLite rolls back, and the file stays intact.
+  // The log is lost only if its file is damaged or gone. All other failures may pass.
   void write(const storage_write& written) {
-    if (has_failed_) {
-      throw error(errc::unavailable, database_.path() + ": an earlier write has failed");
+    if (is_lost_) {
+      throw error(errc::corrupt, database_.path() + ": an earlier write has found the log lost");
     }
-    has_failed_ = true;
-    database_.check_files();
-    awaits_repetition_ = true;
+    const bool is_repetition = std::exchange(awaits_repetition_, true);
     try {
-      in_transaction([&] { apply(written); });
-      awaits_repetition_ = false;
-      new_note_.reset();
-      if (database_.log_pages() >= checkpoint_pages) {
-        (void)database_.checkpoint();
-      }
-    } catch (const error& failure) {
-      has_failed_ = failure.code() != errc::full;
-      if (has_failed_ || awaits_repetition_) {
+      use([&] { commit(written, is_repetition); });
+    } catch (const sqlite::moved_file& failed) {
+      is_lost_ = true;
+      throw error(errc::corrupt, casty::detail::detail_of(failed));
+    } catch (const error& failed) {
+      is_lost_ = failed.code() == errc::corrupt;
+      if (is_lost_ || awaits_repetition_) {  // otherwise only the checkpoint has failed
         throw;
       }
     }
-    has_failed_ = false;
   }
 
   // After a failure, only the repetition of that write may follow. It takes the note along.
@@ -159,7 +151,72 @@ class sqlite_storage::log_file {
     sqlite::statement delete_from;
   };
 
+  void configure() {
+    const std::string& path = database_.path();
+    const std::int64_t owner = database_.number("PRAGMA application_id");
+    is_empty_ = database_.number("SELECT count(*) FROM sqlite_schema") == 0;
+    if (owner != application_id && !(is_empty_ && owner == 0)) {
+      throw error(errc::unavailable, path + " is not an agreed log of casty; move it away");
+    }
+    if (const std::int64_t version = database_.number("PRAGMA user_version");
+        version > layout_version) {
+      throw error(errc::unavailable,
+                  path + " was written by a later version of casty: " + std::to_string(version));
+    }
+    if (const std::string mode = database_.text("PRAGMA journal_mode = WAL"); mode != "wal") {
+      throw error(errc::unavailable, path + ": SQLite cannot use its write-ahead log here");
+    }
+    database_.execute("PRAGMA synchronous = FULL");
+    database_.execute("BEGIN IMMEDIATE; COMMIT");  // takes the lock
+    is_damaged_ = casty::detail::is_write_ahead_log_damaged(path);
+    database_.take_checkpoints();
+    database_.remember_files();
+  }
+
+  void reconnect() {
+    statements_.reset();
+    database_.reconnect();
+    configure();
+    needs_reconnect_ = false;
+  }
+
+  void check_log() {
+    if (is_damaged_) {
+      database_.keep_log_at_close();  // otherwise the next process may find an intact, older log
+      throw error(errc::corrupt, "the write-ahead log is damaged");
+    }
+    if (sqlite::log_mark::is_log_lost(database_)) {
+      throw error(errc::corrupt, "the write-ahead log is missing");
+    }
+  }
+
+  // See `is_write_ahead_log_damaged` for the empty log.
+  void continue_log() {
+    database_.empty_log();
+    prepare();
+  }
+
   void prepare() { statements_.emplace(database_); }
+
+  // The first attempt of a repeated write may be on the disk. Only its entries would collide.
+  void commit(const storage_write& written, bool is_repetition) {
+    database_.check_files();
+    if (!statements_) {
+      check_log();
+      continue_log();
+    }
+    in_transaction([&] {
+      if (is_repetition && !written.entries.empty()) {
+        statements_->delete_from.bind(static_cast<std::int64_t>(written.entries[0].index)).step();
+      }
+      apply(written);
+    });
+    awaits_repetition_ = false;
+    new_note_.reset();
+    if (database_.log_pages() >= checkpoint_pages) {
+      (void)database_.checkpoint();
+    }
+  }
 
   template <class Work>
   void in_transaction(const Work& work) {
@@ -299,13 +356,14 @@ class sqlite_storage::log_file {
     statement.bind(id, content, sum).step();
   }
 
-  bool is_damaged_;
   sqlite::database database_;
   sqlite::log_mark mark_{database_};
+  bool needs_reconnect_ = false;
+  bool is_damaged_ = false;
   bool is_empty_ = true;
   bool has_note_ = false;
   std::optional<std::string> new_note_;
-  bool has_failed_ = false;
+  bool is_lost_ = false;
   bool awaits_repetition_ = false;
   std::optional<statements> statements_;
   wire::byte_buffer encoded_;
@@ -331,6 +389,8 @@ sqlite_storage::~sqlite_storage() {
 void sqlite_storage::open() {
   try {
     file_ = std::make_shared<log_file>(path_);
+  } catch (const sqlite::disk_failure& failure) {
+    throw disk_outage(failure);
   } catch (const error& failure) {
     if (failure.code() != errc::corrupt) {
       throw;
@@ -358,7 +418,7 @@ void sqlite_storage::discard(const error& reason) {
 
 std::optional<stored_log> sqlite_storage::load() {
   try {
-    return file_->load();
+    return file_->use([this] { return file_->load(); });
   } catch (const error& failure) {
     if (failure.code() != errc::corrupt) {
       throw;
@@ -369,7 +429,7 @@ std::optional<stored_log> sqlite_storage::load() {
 }
 
 stored_log sqlite_storage::create(const log_identity& identity, snapshot founded) {
-  file_->create(identity, founded);
+  file_->use([&] { file_->create(identity, founded); });
   return {identity, {.saved = std::move(founded)}};
 }
 

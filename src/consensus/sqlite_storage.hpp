@@ -24,7 +24,8 @@ class disk_thread {
 
 /// Each write is one transaction, which is synced to the disk. Each row has a checksum. If a row is
 /// damaged, the whole log is discarded: without its newest entries or its vote, the member could
-/// break promises that it has made.
+/// break promises that it has made. After an error of the disk, the file stays locked, and the next
+/// call opens it again.
 class sqlite_storage final : public raft_storage {
  public:
   using damage_report = std::function<void(std::string_view damage)>;
@@ -34,6 +35,7 @@ class sqlite_storage final : public raft_storage {
   /// @param thread  Outlives the storage, and closes the file after its end.
   /// @param report  Called by the constructor or by `load`, before a damaged log is deleted.
   /// @throws  `casty::error` with unavailable, also if another process has the file open.
+  ///          `disk_outage` if the disk cannot create the file.
   sqlite_storage(const std::string& path, disk_thread& thread, damage_report report = {});
   sqlite_storage(const sqlite_storage&) = delete;
   sqlite_storage& operator=(const sqlite_storage&) = delete;

@@ -23,15 +23,18 @@ void apply_to_log(consensus::stored_state& state, const consensus::storage_write
     std::erase_if(state.entries,
                   [&](const entry& each) { return each.index >= write.truncate_from; });
   }
+  // A failed attempt of this write may have stored them.
+  while (!write.entries.empty() && !state.entries.empty() &&
+         state.entries.back().index >= write.entries.front().index) {
+    state.entries.pop_back();
+  }
   state.entries.insert(state.entries.end(), write.entries.begin(), write.entries.end());
 }
 
 }  // namespace
 
 // A storage and its writes in progress keep the file open.
-struct disk_log::open_file {
-  bool has_failed = false;
-};
+struct disk_log::open_file {};
 
 class disk_log::storage final : public consensus::raft_storage {
  public:
@@ -43,6 +46,7 @@ class disk_log::storage final : public consensus::raft_storage {
   [[nodiscard]] std::optional<consensus::stored_log> load() override {
     std::optional<consensus::stored_log>& log = volume_.disk_.agreed_log();
     if (log) {
+      require_writes();
       ++log->state.restarts;
     }
     return log;
@@ -50,9 +54,10 @@ class disk_log::storage final : public consensus::raft_storage {
 
   [[nodiscard]] consensus::stored_log create(const consensus::log_identity& identity,
                                              consensus::snapshot founded) override {
-    if (volume_.process_.has_left() || volume_.disk_.refuses_writes()) {
-      throw error(errc::unavailable, "data_dir: the disk refuses writes");
+    if (volume_.process_.has_left()) {
+      throw error(errc::unavailable, "data_dir: the process has ended");
     }
+    require_writes();
     return volume_.disk_.agreed_log().emplace(
         consensus::stored_log{identity, {.saved = std::move(founded)}});
   }
@@ -65,8 +70,8 @@ class disk_log::storage final : public consensus::raft_storage {
     const auto happens = [&log = volume_.disk_.agreed_log(), file = file_, report,
                           written = std::move(written)](bool sends_reply) {
       std::optional<error> failure;
-      if (file->has_failed || !log) {
-        failure.emplace(errc::unavailable, "data_dir: an earlier write has failed");
+      if (!log) {
+        failure.emplace(errc::corrupt, "data_dir: the agreed log was deleted");
       } else {
         apply_to_log(log->state, written);
       }
@@ -75,7 +80,6 @@ class disk_log::storage final : public consensus::raft_storage {
       }
     };
     const auto fails = [file = file_, report](const journal_status& status) {
-      file->has_failed = file->has_failed || status.failure != errc::full;
       report(error(status.failure, "data_dir: " + status.detail));
     };
     volume_.disk_.begin({.happens = happens, .fails = fails, .writes = true},
@@ -88,7 +92,7 @@ class disk_log::storage final : public consensus::raft_storage {
     }
     const auto happens = [&log = volume_.disk_.agreed_log(), file = file_,
                           note = std::move(note)](bool /*sends_reply*/) {
-      if (log && !file->has_failed) {
+      if (log) {
         log->note = note;
       }
     };
@@ -99,6 +103,14 @@ class disk_log::storage final : public consensus::raft_storage {
 
  private:
   using write_reporter = std::function<void(const std::optional<error>& failure)>;
+
+  void require_writes() const {
+    if (volume_.disk_.refuses_writes()) {
+      const bool is_full = volume_.disk_.state() == disk_state::full;
+      throw consensus::disk_outage(
+          error(is_full ? errc::full : errc::unavailable, "data_dir: the disk refuses writes"));
+    }
+  }
 
   // The result is an event of the process, so it waits while the process is paused.
   [[nodiscard]] write_reporter reporter(write_result done) const {

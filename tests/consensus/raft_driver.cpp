@@ -111,7 +111,8 @@ TEST_CASE("consensus/raft_driver: refuses what exceeds its limits") {
   CHECK(refused == 1100 - 64 - 1024);
 }
 
-TEST_CASE("consensus/raft_driver: after a failed write, the log reports it and refuses commands") {
+TEST_CASE(
+    "consensus/raft_driver: after the loss of its log, it reports that and refuses commands") {
   cluster alone(1);
   alone.run(settled);
   alone.world.set_faults({.failed_writes = 1});

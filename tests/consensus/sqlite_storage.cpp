@@ -1,7 +1,9 @@
 #include "consensus/sqlite_storage.hpp"
 
+#include <cerrno>
 #include <cstddef>
 #include <cstdint>
+#include <filesystem>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -12,6 +14,7 @@
 
 #include <doctest/doctest.h>
 
+#include "support/failing_writes.hpp"
 #include "support/folder.hpp"
 
 namespace {
@@ -182,14 +185,65 @@ TEST_CASE("consensus/sqlite_storage: no entry disappears with a damaged write-ah
   CHECK(discarded > 10);
 }
 
-TEST_CASE("consensus/sqlite_storage: after a failed write, all later writes fail") {
+casty::errc failure_of(sqlite_storage& storage, storage_write written) {
+  casty::errc code = {};
+  storage.write(std::move(written), [&](const casty::error* failure) {
+    code = failure == nullptr ? casty::errc{} : failure->code();
+  });
+  return code;
+}
+
+TEST_CASE("consensus/sqlite_storage: a write can be repeated after any error of the disk") {
+  const support::failing_writes writes;
+  for (const int cause : {ENOSPC, EDQUOT, EIO}) {
+    stored_file file;
+    file.create();
+    const storage_write written{.vote = term_and_vote{5, 9}, .entries = {command(4, 5)}};
+    {
+      sqlite_storage storage(file.path(), file.thread);
+      (void)storage.load();
+
+      support::failing_writes::begin(cause);
+      const casty::errc code = cause == EIO ? casty::errc::unavailable : casty::errc::full;
+      CHECK(failure_of(storage, written) == code);
+      CHECK(failure_of(storage, written) != casty::errc{});
+      CHECK_THROWS_WITH(sqlite_storage(file.path(), file.thread), doctest::Contains("locked"));
+      support::failing_writes::end();
+
+      CHECK(store(storage, written));
+    }
+    const stored_log log = sqlite_storage(file.path(), file.thread).load().value();
+    CHECK(log.state.vote.term == 5);
+    CHECK(log.state.entries.size() == 3);
+  }
+}
+
+TEST_CASE("consensus/sqlite_storage: a log can be loaded after an error of the disk") {
+  const support::failing_writes writes;
+  for (const int cause : {ENOSPC, EIO}) {
+    stored_file file;
+    file.create();
+    support::failing_writes::begin(cause);
+    sqlite_storage storage(file.path(), file.thread);
+
+    CHECK_THROWS_AS((void)storage.load(), disk_outage);
+    support::failing_writes::end();
+
+    CHECK(storage.load().value().state.entries.size() == 2);
+  }
+}
+
+TEST_CASE("consensus/sqlite_storage: after its file was deleted, the log is lost") {
   stored_file file;
   file.create();
   sqlite_storage storage(file.path(), file.thread);
   (void)storage.load();
 
-  CHECK_FALSE(store(storage, {.entries = {command(3, 4)}}));  // it exists
-  CHECK_FALSE(store(storage, {.entries = {command(4, 4)}}));
+  std::filesystem::rename(file.path(), file.folder.file("aside"));
+  CHECK(failure_of(storage, {.entries = {command(4, 4)}}) == casty::errc::corrupt);
+  std::filesystem::rename(file.folder.file("aside"), file.path());
+
+  CHECK(failure_of(storage, {.entries = {command(4, 4)}}) == casty::errc::corrupt);
 }
 
 TEST_CASE("consensus/sqlite_storage: a discarded log is reported once, with its damage") {

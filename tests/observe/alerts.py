@@ -31,6 +31,7 @@ FAULTS = {
     "MemberMissing": ("warning", "cluster_missing_members{}", 0, 1),
     "ClusterWaits": ("warning", 'cluster_waiting{reason="store"}', 0, 1),
     "DiskFull": ("critical", 'cluster_waiting{reason="disk_full"}', 0, 1),
+    "DiskFails": ("critical", 'cluster_waiting{reason="disk_error"}', 0, 1),
     "TypeUnusable": ("critical", "type_usable" + TYPE, 1, 0),
     "ShardsWithoutOwner": ("critical", "shards_without_owner" + TYPE, 0, 1),
     "ShardsWait": ("critical", "replication_shards_waiting" + TYPE, 0, 1),

@@ -112,7 +112,7 @@ std::vector<Outage> outages() {
       {"failing copies",
        support::in_streams,
        set_disks<failing>,
-       {"no_member: ", "the disk refuses writes"},
+       {"disk_error: ", "input/output error"},
        false},
       {"a hung file",
        support::in_pinned_files,

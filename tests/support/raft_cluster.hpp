@@ -239,7 +239,7 @@ class raft_cluster final : public log_cluster {
             }
           },
           [fails = has_failed_, done = std::move(done)] {
-            const casty::error failure(casty::errc::unavailable, "the disk has failed");
+            const casty::error failure(casty::errc::corrupt, "the disk has damaged the log");
             done(fails ? &failure : nullptr);
           });
     }

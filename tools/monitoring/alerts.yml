@@ -118,7 +118,7 @@ groups:
 
       - alert: CastyClusterWaits
         expr: >-
-          casty_cluster_waiting{reason!="disk_full"} > 0
+          casty_cluster_waiting{reason!="disk_full", reason!="disk_error"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -131,6 +131,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The disk of data_dir is full, so the node does not vote or lead."
+
+      - alert: CastyDiskFails
+        expr: >-
+          casty_cluster_waiting{reason="disk_error"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of data_dir fails, so the node does not vote or lead."
 
       - alert: CastyTypeUnusable
         expr: >-

@@ -10,6 +10,7 @@
 #include "cluster/admin/refusal.hpp"
 #include "cluster/state/list_text.hpp"
 #include "cluster/state/shard_ranges.hpp"
+#include "core/error_detail.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "observe/json_text.hpp"
 #include "wire/json_scalars.hpp"
@@ -273,6 +274,18 @@ std::vector<std::string> admin::describe_shards() const {
   return types;
 }
 
+admin::obstacle admin::disk_obstacle(const error& failure) {
+  if (failure.code() == errc::full) {
+    return {"disk_full",
+            "The disk with data_dir is full, so this node does not vote or lead. Free some space; "
+            "the node tries again each second."};
+  }
+  return {"disk_error", "The disk with data_dir fails, so this node does not vote or lead: " +
+                            std::string(detail::detail_of(failure)) +
+                            ". Check the disk, and keep its files; the node tries again each "
+                            "second."};
+}
+
 std::vector<admin::obstacle> admin::membership_obstacles(duration now) const {
   const membership* const core = driver_.core();
   if (driver_.has_left()) {
@@ -282,18 +295,19 @@ std::vector<admin::obstacle> admin::membership_obstacles(duration now) const {
   if (const std::string failure = driver_.store_failure(); !failure.empty()) {
     return {{"store", store_text(failure)}};
   }
+  std::vector<obstacle> found;
+  if (const std::optional<error> failure = driver_.disk_failure()) {
+    found.push_back(disk_obstacle(*failure));
+  }
+  if (core == nullptr && !found.empty()) {
+    return found;
+  }
   if (core == nullptr) {
     return {driver_.has_store()
                 ? obstacle{"joining", "This node joins the cluster in its store within a minute."}
                 : obstacle{"removed",
                            "This node was removed from its cluster, and joins again "
                            "within a minute."}};
-  }
-  std::vector<obstacle> found;
-  if (driver_.is_disk_full()) {
-    found.push_back({"disk_full",
-                     "The disk with data_dir is full, so this node does not vote or lead. Free "
-                     "some space; the node tries again each second."});
   }
   if (const std::vector<std::string> seeds = driver_.awaited_seeds(); !seeds.empty()) {
     found.push_back({"missing_seeds", restart_wait_text(seeds, settings_.link_problems()), seeds});
@@ -406,7 +420,7 @@ admin::obstacle admin::missing_leader(duration now) const {
       now - core.leader_seen_at() <= core.heartbeats_to_all_delay() + silent_after) {
     return {"no_leader",
             "The cluster has no leader. If no election ends this within seconds, run casty top on "
-            "each voter: a full disk or a broken link keeps it from voting."};
+            "each voter: a full or failing disk, or a broken link, keeps it from voting."};
   }
   return {lost_majority,
           "The cluster has no leader: " + std::to_string(needed) + " of " +

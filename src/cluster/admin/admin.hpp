@@ -111,6 +111,7 @@ class admin {
   void add_peers(observe::node_report& report, duration now) const;
   [[nodiscard]] std::vector<obstacle> obstacles(duration now) const;
   [[nodiscard]] std::vector<obstacle> membership_obstacles(duration now) const;
+  [[nodiscard]] static obstacle disk_obstacle(const error& failure);
   [[nodiscard]] obstacle missing_leader(duration now) const;
   [[nodiscard]] std::optional<observe::finding> unreadiness(
       duration now, const std::vector<obstacle>& found) const;

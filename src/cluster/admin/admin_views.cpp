@@ -25,10 +25,10 @@ constexpr duration lease_grace = duration::seconds(5);
 constexpr duration type_grace = duration::seconds(5);
 
 // The reasons of `admin::obstacles`. Each one has a series from the start.
-constexpr std::array<std::string_view, 17> obstacle_reasons{
+constexpr std::array<std::string_view, 18> obstacle_reasons{
     "left",         "removed", "seed_nodes",    "missing_founders", "forming",       "no_leader",
     "joining",      "journal", "lost_majority", "missing_quorum",   "missing_hosts", "copies",
-    "lease_lapsed", "store",   "slow_store",    "disk_full",        "missing_seeds"};
+    "lease_lapsed", "store",   "slow_store",    "disk_full",        "missing_seeds", "disk_error"};
 
 // The own vote is not enough: two voters of three survive no failure.
 bool lacks_voters(const membership& core) {

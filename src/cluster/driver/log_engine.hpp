@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "casty/core/error.hpp"
 #include "cluster/membership/membership.hpp"
 #include "consensus/agreed_log.hpp"
 
@@ -111,7 +112,7 @@ class log_engine {
   /// Raft sends nothing in a term that is not on the disk yet.
   [[nodiscard]] virtual bool has_stored_term() const noexcept { return true; }
   /// See `membership_driver`.
-  [[nodiscard]] virtual bool is_disk_full() const noexcept { return false; }
+  [[nodiscard]] virtual std::optional<error> disk_failure() const { return std::nullopt; }
   [[nodiscard]] virtual bool can_take_over() const noexcept { return false; }
   /// Prepares the log of the next incarnation. False if the end of this log removes this node.
   [[nodiscard]] virtual bool take_over() { return false; }

@@ -101,8 +101,8 @@ class membership_driver final : private log_engine_host {
   [[nodiscard]] bool has_store() const noexcept { return settings_.store != nullptr; }
   /// The reason why the last request to the store has failed. Empty after a success.
   [[nodiscard]] std::string store_failure() const { return engine_->store_failure(); }
-  /// A write of the agreed log waits for space in `data_dir`.
-  [[nodiscard]] bool is_disk_full() const noexcept { return engine_->is_disk_full(); }
+  /// Why the agreed log waits for the disk of `data_dir`.
+  [[nodiscard]] std::optional<error> disk_failure() const { return engine_->disk_failure(); }
 
   /// Null while this node waits to join again, and after it has left.
   [[nodiscard]] const membership* core() const noexcept {

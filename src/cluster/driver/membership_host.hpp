@@ -54,6 +54,8 @@ class membership_host {
                          std::size_t /*bytes_max*/) {}
   /// A change waits for members of an earlier release.
   virtual void level_missing(const missing_level& /*missing*/) {}
+  /// `membership_driver::disk_failure` may have changed, outside of a write.
+  virtual void disk_changed() {}
   /// Requests to the store fail for this reason. Empty: they succeed again.
   virtual void store_changed(const std::string& /*failure*/) {}
   virtual void clock_message_received(const clock_message& /*message*/) {}

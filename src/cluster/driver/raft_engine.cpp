@@ -14,6 +14,7 @@ namespace {
 // Peers can invent log ids.
 constexpr std::size_t addresses_max = 10'000;
 constexpr duration storage_retry_interval = duration::milliseconds(100);
+constexpr duration disk_retry_interval = duration::seconds(1);
 // A node that has been the only voter for this time runs alone by the choice of its operator.
 constexpr duration alone_time = duration::seconds(60);
 
@@ -54,32 +55,60 @@ consensus::raft_timing raft_timing_of(const cluster_timing& timing) {
 void raft_engine::open(const node_description& /*self*/, const formation_settings& first) {
   own_timing_ = first.timing;
   if (log_id_ != 0) {
-    open_again();
+    storage_.reset();  // it would keep the next one from opening the file
+    stored_.reset();
+    keep_opening();
     return;
   }
-  storage_ = host_.open_storage();
-  stored_ = storage_->load();
+  keeps_log_ = true;
+  try {
+    open_storage();
+  } catch (const consensus::disk_outage& failure) {
+    await_disk(failure);
+    return;
+  }
   begin();
 }
 
 // The log of the last incarnation is useless: this node was removed, or nobody continues it. After
 // a take-over, another log continues it. Only `keep_log` keeps it.
-void raft_engine::open_again() {
-  storage_.reset();  // after a failure, it would keep the next one from opening the file
-  stored_.reset();
-  try {
+void raft_engine::open_storage() {
+  if (storage_ == nullptr) {
     storage_ = host_.open_storage();
-    if (succession_) {
-      stored_ = storage_->create({succession_->cluster_id, log_id_}, succession_->state);
-    } else if (keeps_log_) {
-      stored_ = storage_->load();
-    }
-  } catch (const error&) {
-    timer_ = host_.after(storage_retry_interval, [this] { open_again(); });
-    return;
+  }
+  if (succession_) {
+    stored_ = storage_->create({succession_->cluster_id, log_id_}, succession_->state);
+  } else if (keeps_log_) {
+    stored_ = storage_->load();
   }
   keeps_log_ = false;
+  if (std::exchange(opening_failure_, std::nullopt)) {
+    host_.disk_changed();
+  }
+}
+
+void raft_engine::keep_opening() {
+  try {
+    open_storage();
+  } catch (const consensus::disk_outage& failure) {
+    await_disk(failure);
+    return;
+  } catch (const error& failure) {
+    storage_.reset();
+    if (opening_failure_) {  // the disk has hidden a reason for which the start would have failed
+      await_disk(failure);
+    } else {
+      timer_ = host_.after(storage_retry_interval, [this] { keep_opening(); });
+    }
+    return;
+  }
   begin();
+}
+
+void raft_engine::await_disk(const error& failure) {
+  opening_failure_ = failure;
+  host_.disk_changed();
+  timer_ = host_.after(disk_retry_interval, [this] { keep_opening(); });
 }
 
 void raft_engine::begin() {

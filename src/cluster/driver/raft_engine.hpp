@@ -48,8 +48,8 @@ class raft_engine final : public log_engine, private consensus::raft_host {
   [[nodiscard]] bool has_stored_term() const noexcept override {
     return log_ == nullptr || log_->core().has_stored_term();
   }
-  [[nodiscard]] bool is_disk_full() const noexcept override {
-    return log_ != nullptr && log_->is_disk_full();
+  [[nodiscard]] std::optional<error> disk_failure() const override {
+    return log_ != nullptr ? log_->disk_failure() : opening_failure_;
   }
   [[nodiscard]] bool can_take_over() const noexcept override;
   [[nodiscard]] bool take_over() override;
@@ -67,7 +67,9 @@ class raft_engine final : public log_engine, private consensus::raft_host {
   void send(consensus::log_id to, consensus::message_lane lane, byte_view message) override;
 
   void keep(const log_note& note);
-  void open_again();
+  void open_storage();
+  void keep_opening();
+  void await_disk(const error& failure);
   void begin();
   void start_log(const consensus::stored_log& stored, bool is_candidate);
   void learn_addresses(const std::vector<consensus::entry>& entries);
@@ -83,6 +85,7 @@ class raft_engine final : public log_engine, private consensus::raft_host {
   std::optional<succession> succession_;         // begins the next incarnation
   std::optional<consensus::stored_log> stored_;  // until `resume`
   consensus::log_id log_id_ = 0;                 // 0 before the first incarnation
+  std::optional<error> opening_failure_;         // of the disk
   bool is_stopped_ = false;
   log_note note_;
   std::unique_ptr<net::operation> alone_timer_;

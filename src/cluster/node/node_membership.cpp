@@ -8,6 +8,7 @@
 #include "casty/runtime/events.hpp"
 #include "cluster/state/list_text.hpp"
 #include "consensus/sqlite_storage.hpp"
+#include "core/error_detail.hpp"
 #include "net/transport/blocking_thread.hpp"
 #include "persistence/folders.hpp"
 #include "runtime/system/engine.hpp"
@@ -195,15 +196,25 @@ void node_membership::split_found(const std::vector<std::string>& rivals) {
 
 void node_membership::log_written() {
   driver_.log_written();
-  const bool is_full = driver_.is_disk_full();
-  if (std::exchange(is_full_disk_logged_, is_full) == is_full) {
+  disk_changed();
+}
+
+void node_membership::disk_changed() {
+  const std::optional<error> failure = driver_.disk_failure();
+  const errc code = failure ? failure->code() : errc{};
+  const errc former = std::exchange(logged_disk_failure_, code);
+  if (former == code) {
     return;
   }
-  if (is_full) {
+  if (code == errc::full) {
     system_.log().error("the disk is full; this node does not vote or lead until there is space",
                         {{"reason", "disk_full"}, {"data_dir", data_dir_}});
-  } else if (driver_.core() != nullptr) {
-    system_.log().info("the disk has space again", {{"data_dir", data_dir_}});
+  } else if (failure) {
+    system_.log().error("the disk fails; this node does not vote or lead until it works again",
+                        {{"reason", "disk_error"}, {"error", detail::detail_of(*failure)}});
+  } else {
+    system_.log().info(former == errc::full ? "the disk has space again" : "the disk works again",
+                       {{"data_dir", data_dir_}});
   }
 }
 

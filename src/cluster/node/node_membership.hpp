@@ -113,6 +113,7 @@ class node_membership final : private membership_host, private remote::cluster_m
   void record_refused(const std::string& reason) override;
   void too_large(const char* content, std::size_t bytes, std::size_t bytes_max) override;
   void level_missing(const missing_level& missing) override;
+  void disk_changed() override;
   void store_changed(const std::string& failure) override;
   void clock_message_received(const clock_message& message) override { clock_.receive(message); }
   void split_found(const std::vector<std::string>& rivals) override;
@@ -141,7 +142,7 @@ class node_membership final : private membership_host, private remote::cluster_m
   cluster_timing own_timing_;
   bool is_terminating_ = false;
   bool is_single_seed_logged_ = false;
-  bool is_full_disk_logged_ = false;  // and its end is not
+  errc logged_disk_failure_ = {};     // whose end is not logged yet
   bool is_too_large_logged_ = false;  // since the last maintenance
   std::optional<duration> store_failure_logged_at_;
   bool is_store_failure_logged_ = false;     // and its end is not

@@ -140,9 +140,13 @@ TEST_CASE("cluster/node_membership: a restarted node notices that later voters l
       await_cluster(c);
       remove_and_readmit(c, 2);
 
-      c[0].set_disk(simulation::disk_state::failing);
-      c[2].set_disk(simulation::disk_state::failing);
-      c[1].kill();
+      for (unsigned each = 0; each < 3; ++each) {
+        c[each].kill();
+      }
+      for (const unsigned each : {0U, 2U}) {
+        c[each].wipe_disk();
+        c[each].start();
+      }
       c.run_for(duration::seconds(10));
       c.heal();
 
