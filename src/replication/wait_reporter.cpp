@@ -1,5 +1,6 @@
 #include "replication/wait_reporter.hpp"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -37,13 +38,17 @@ void wait_reporter::log_waits(const cluster::copy_report& current) {
   if (first != nullptr &&
       (logged_at_ == 0 || context_->tick >= logged_at_ + ticks_in(log_interval))) {
     logged_at_ = context_->tick;
-    const std::string remedy = "; to accept a loss, run: casty cluster recover " + context_->type;
+    const bool may_reopen = std::ranges::any_of(
+        context_->view->records, [](const auto& each) { return each.second->may_reopen(); });
+    const std::string remedy =
+        may_reopen ? "; a store is closed, but its data may be intact; casty top names its disk"
+                   : first->advice.text() +
+                         (first->needs_recover ? cluster::loss_advice(context_->type) : "");
     context_->log.warning("replicated shards of this node wait",
                           {{"type", context_->type},
                            {"shards", waiting_since_.size()},
                            {"shard", first->shard},
-                           {"reason", first->waits_for + first->advice.text() +
-                                          (first->needs_recover ? remedy : "")}});
+                           {"reason", first->waits_for + remedy}});
   } else if (waiting_since_.empty() && std::exchange(logged_at_, 0) != 0) {
     context_->log.info("no replicated shard of this node waits", {{"type", context_->type}});
   }

@@ -358,7 +358,8 @@ std::vector<admin::obstacle> admin::obstacles(duration now) const {
     const bool has_free = std::ranges::find(type.rows, 0, &shard_row::owner) != type.rows.end();
     // A member becomes a host only after it has checked its journal.
     const std::string journal_problem = journals_.problem_of(name);
-    if (has_free && type.hosts.empty() && journal_problem.empty()) {
+    if (has_free && type.hosts.empty() && journal_problem.empty() &&
+        !copies_.has_closed_store(name)) {
       found.push_back({"missing_hosts", "No member can own the shards of '" + name +
                                             "': none with the required role has started them."});
     } else if (const std::vector<std::string> missing = missing_pinned_owners(type);

@@ -129,6 +129,9 @@ copy_admin::recovery copy_admin::plan_recovery(std::span<const std::string> word
   recovery planned{.wanted = {.type = name},
                    .shard_numbers = ranges_text(shards),
                    .consequences = consequences_of(name, *type, shards, ends_replication)};
+  if (const std::string store = copies_.reports().repairable_store_text(name); !store.empty()) {
+    planned.consequences = "The loss may be needless: " + store + ".\n" + planned.consequences;
+  }
   for (const std::uint32_t shard : shards) {
     planned.wanted.shards.push_back({shard, type->rows[shard].version});
   }
@@ -260,6 +263,10 @@ std::string copy_admin::catch_up_of(const std::string& type) const {
     }
   }
   return text.empty() ? text : text + "; stop no other node until then";
+}
+
+bool copy_admin::has_closed_store(const std::string& type) const {
+  return !copies_.reports().store_problems(type).empty();
 }
 
 std::vector<std::string> copy_admin::slow_stores(const std::string& type) const {

@@ -53,6 +53,7 @@ class copy_admin {
   [[nodiscard]] std::string catch_up_of(const std::string& type) const;
   /// The addresses of the members whose stores of a type are slow.
   [[nodiscard]] std::vector<std::string> slow_stores(const std::string& type) const;
+  [[nodiscard]] bool has_closed_store(const std::string& type) const;
   /// Findings for an operator that are not a reason to wait.
   [[nodiscard]] std::vector<observe::finding> notes() const;
   /// The damage and the checks of this node's files.

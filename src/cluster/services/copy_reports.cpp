@@ -159,14 +159,18 @@ std::string copy_reports::absent_stores_text(const std::string& name,
   if (shards.empty()) {
     return {};
   }
+  std::string remedy = repairable_store_text(name);
+  if (remedy.empty() && !expected_files(name, type).empty()) {
+    remedy = "a node there runs, and the shards continue when it has spawned the type";
+  } else if (remedy.empty()) {
+    remedy = "start these nodes" +
+             std::string(type.stores.front().is_durable ? " with their journals" : "") +
+             ", or accept the loss with casty cluster recover " + name +
+             " if they are gone for good";
+  }
   return "all in-sync copies of " + std::string(shards.size() == 1 ? "shard " : "the shards ") +
          shortened(ranges_text(shards), named_ranges_bytes_max) + " are absent, on " +
-         addresses_of_sets(type, shards) + changed_file_text(type, shards.front()) +
-         (expected_files(name, type).empty()
-              ? "; start these nodes" +
-                    std::string(type.stores.front().is_durable ? " with their journals" : "") +
-                    ", or accept the loss with casty cluster recover " + name
-              : "; a node there runs, and the shards continue when it has spawned the type");
+         addresses_of_sets(type, shards) + changed_file_text(type, shards.front()) + "; " + remedy;
 }
 
 void copy_reports::publish(const std::string& type, const copy_report& report) {
@@ -238,6 +242,7 @@ std::vector<shard_report> copy_reports::shards_of(const std::string& type) const
   const std::vector<shard_row>& owners = state.shards.at(type).rows;
   const std::vector<std::uint32_t> absent = shards_without_store(*copies);
   const std::set<store_id> expected = expected_files(type, *copies);
+  const bool has_repairable_store = !repairable_store_text(type).empty();
   std::vector<shard_report> reports;
   for (std::uint32_t shard = 0; shard < owners.size(); ++shard) {
     const publication* const published = find(type, owners[shard].owner);
@@ -249,7 +254,7 @@ std::vector<shard_report> copy_reports::shards_of(const std::string& type) const
            .needs_recover = std::ranges::none_of(copies->rows[shard].in_sync, is_expected)});
     } else if (published != nullptr && published->first.lost_at >= copies->rows[shard].lost_at) {
       if (shard_report report = report_in(*published, shard); report != shard_report{shard}) {
-        report.waits_for += text_of_advice(report.advice);
+        report.waits_for += has_repairable_store ? "" : text_of_advice(report.advice);
         reports.push_back(std::move(report));
       }
     }
@@ -274,7 +279,29 @@ std::map<std::string, std::string> copy_reports::store_problems(const std::strin
   return problems;
 }
 
+std::string copy_reports::repairable_store_text(const std::string& type) const {
+  for (const auto& [id, record] :
+       answers_ == nullptr ? store_records() : answers_->stores_of(type)) {
+    const member* const host = host_.state()->find(id);
+    const publication* const published = find(type, id);
+    if (host != nullptr && record->may_reopen()) {
+      const std::string problem = published == nullptr ? "" : published->first.store_problem;
+      return "the store on " + host->node.address + " is closed" + (problem.empty() ? "" : ": ") +
+             problem + "; its data may be intact, so repair that disk or free some space, and " +
+             "stop that node only if the disk is lost for good";
+    }
+  }
+  return {};
+}
+
+// While a closed store may have the data, no text advises to give it up.
 std::string copy_reports::obstacle_of(const std::string& type) const {
+  if (std::string text = repairable_store_text(type); !text.empty()) {
+    const std::vector<shard_report> reports = shards_of(type);
+    const auto waiting = std::ranges::count_if(
+        reports, [](const shard_report& each) { return !each.waits_for.empty(); });
+    return waiting == 0 ? text : text + "; waiting shards: " + std::to_string(waiting);
+  }
   const replicated_type* const copies = find_copies(host_.state()->get().copies, type);
   std::string text = copies == nullptr ? "" : absent_stores_text(type, *copies);
   if (text.empty()) {
@@ -286,7 +313,7 @@ std::string copy_reports::obstacle_of(const std::string& type) const {
     }
     if (first != reports.end()) {
       text = "shard " + std::to_string(first->shard) + " waits: " + first->waits_for +
-             (first->needs_recover ? "; to accept a loss, run: casty cluster recover " + type : "");
+             (first->needs_recover ? loss_advice(type) : "");
     }
   }
   if (const std::map<std::string, std::string> problems = store_problems(type); !problems.empty()) {

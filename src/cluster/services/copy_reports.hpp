@@ -41,6 +41,8 @@ class copy_reports {
   [[nodiscard]] std::string loss_of(const std::string& type) const;
   /// The reasons why members have closed their stores, by address.
   [[nodiscard]] std::map<std::string, std::string> store_problems(const std::string& type) const;
+  /// Names a store that an error of its disk has closed, and the remedy. Empty if there is none.
+  [[nodiscard]] std::string repairable_store_text(const std::string& type) const;
   /// Names shards whose in-sync stores are all absent, their addresses, and the remedy. Empty if
   /// the type has none.
   [[nodiscard]] std::string absent_stores_text(const std::string& name,

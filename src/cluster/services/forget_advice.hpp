@@ -20,4 +20,10 @@ struct forget_advice {
   friend bool operator==(const forget_advice&, const forget_advice&) = default;
 };
 
+/// The end of the reason for a wait that `recover` can end. The harmless remedy comes before it.
+[[nodiscard]] inline std::string loss_advice(const std::string& type) {
+  return "; to accept a loss, run: casty cluster recover " + type +
+         ", but only if no intact copy can return";
+}
+
 }  // namespace casty::cluster

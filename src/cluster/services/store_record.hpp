@@ -91,6 +91,10 @@ struct store_record {
   bool is_damaged = false;  // it stays closed, so it counts as a lost disk
   bool is_warming = false;  // it prepares its indexes: see `replication::warm_up`
 
+  /// It is closed for an error of its disk, so its data may be intact.
+  [[nodiscard]] bool may_reopen() const noexcept {
+    return has_failed && !is_damaged && !is_refused;
+  }
   friend bool operator==(const store_record&, const store_record&) = default;
 };
 

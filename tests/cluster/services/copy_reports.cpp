@@ -94,7 +94,8 @@ TEST_CASE("cluster/services/copy_reports: a report counts only for its owner, un
   CHECK(members.reader.obstacle_of("accounts").empty());
   members.report({.shards = {{1, "a file", true}}});
   CHECK(members.reader.obstacle_of("accounts") ==
-        "shard 1 waits: a file; to accept a loss, run: casty cluster recover accounts");
+        "shard 1 waits: a file; to accept a loss, run: casty cluster recover accounts, "
+        "but only if no intact copy can return");
 }
 
 TEST_CASE("cluster/services/copy_reports: an empty report deletes the record") {
