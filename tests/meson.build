@@ -406,6 +406,7 @@ unit_tests = {
     'runtime/scheduler/network_worker.cpp',
     'sharding/hosting.cpp',
     'sharding/detail/hosted_ask.cpp',
+    'simulation/disk.cpp',
     'sharding/send_order.cpp',
     'remote/twins.cpp',
     'sharding/type_settings.cpp',

@@ -124,12 +124,13 @@ class disk_journal final : public event_journal, public streams::stream_source {
   journal kept_;
 };
 
-journal disk::open(std::string_view name, process_number process) {
+journal disk::open(std::string_view name, process_number process, file_owner owner) {
   if (find(name) == nullptr) {
     add(name, {});
   }
   return journal(
-      std::make_shared<disk_journal>(handle{this, kept_.find(name)->second, process, process_}));
+      std::make_shared<disk_journal>(handle{this, kept_.find(name)->second, process, process_,
+                                            std::make_shared<connection>(connection{owner})}));
 }
 
 const disk_file* disk::find(std::string_view name) const {
@@ -192,22 +193,42 @@ void disk::finish_first(process_number owner) {
     }
     const operation first = std::move(in_flight_.front());
     in_flight_.pop_front();
-    const bool is_refused = first.writes ? refuses_writes() : state_ == disk_state::unreadable;
-    if (!is_refused) {
-      first.happens(true);
-    } else if (state_ == disk_state::full) {
-      first.fails({errc::full, "no space left on device"});
-    } else {
-      if (world_.below(2) == 0) {
-        first.happens(false);
-      }
-      first.fails({errc::unavailable, "input/output error"});
-    }
+    finish(first);
     world_.wake(owner);
     if (!in_flight_.empty()) {
       finish_first(owner);
     }
   });
+}
+
+// Opening a file again takes writes, so a closed journal refuses reads, too.
+void disk::finish(const operation& first) {
+  connection* const journal = first.through.get();
+  if (journal != nullptr && journal->is_closed) {
+    if (journal->owner == file_owner::program) {
+      return first.fails({errc::unavailable,
+                          "input/output error in a sync; check the disk, and then open the file "
+                          "again, or restart the program"});
+    }
+    if (refuses_writes()) {
+      return first.fails({errc::unavailable, "input/output error"});
+    }
+    journal->is_closed = false;
+  }
+  const bool is_refused = first.writes ? refuses_writes() : state_ == disk_state::unreadable;
+  if (!is_refused) {
+    return first.happens(true);
+  }
+  if (state_ == disk_state::full) {
+    return first.fails({errc::full, "no space left on device"});
+  }
+  if (world_.below(2) == 0) {
+    first.happens(false);
+  }
+  if (journal != nullptr && first.writes) {
+    journal->is_closed = journal->owner == file_owner::node || state_ == disk_state::failing_syncs;
+  }
+  first.fails({errc::unavailable, "input/output error"});
 }
 
 // Waits in steps, because the delay may change meanwhile.

@@ -26,6 +26,10 @@ struct disk_content {
   std::optional<consensus::stored_log> agreed_log = {};
 };
 
+/// As on a real disk, a node opens its storage again after an error, and a program must do that
+/// itself.
+enum class file_owner : std::uint8_t { program, node };
+
 /// @thread  The thread of the world.
 class disk {
  public:
@@ -34,7 +38,7 @@ class disk {
   disk& operator=(const disk&) = delete;
 
   /// Opens the journal with this name, for as long as the process lives.
-  [[nodiscard]] journal open(std::string_view name, process_number process);
+  [[nodiscard]] journal open(std::string_view name, process_number process, file_owner owner);
   /// Null if the disk has no journal with this name.
   [[nodiscard]] const disk_file* find(std::string_view name) const;
   void add(std::string_view name, disk_file file);
@@ -60,16 +64,24 @@ class disk {
     agreed_log_.reset();
   }
   [[nodiscard]] bool refuses_writes() const noexcept {
-    return state_ == disk_state::failing || state_ == disk_state::full;
+    return state_ == disk_state::failing || state_ == disk_state::failing_syncs ||
+           state_ == disk_state::full;
   }
   /// The content of `data_dir`. Change it in an operation.
   [[nodiscard]] std::optional<consensus::stored_log>& agreed_log() noexcept { return agreed_log_; }
+
+  /// The state of a journal in one process.
+  struct connection {
+    file_owner owner = file_owner::program;
+    bool is_closed = false;  // by a failed write
+  };
 
   struct operation {
     // Runs the operation on the stored data. Replies only if `sends_reply`.
     std::function<void(bool sends_reply)> happens;
     std::function<void(const journal_status& status)> fails;
     bool writes;
+    std::shared_ptr<connection> through = nullptr;  // null for the agreed log
   };
 
   void begin(operation operation, process_number process);
@@ -80,6 +92,7 @@ class disk {
     std::shared_ptr<disk_file> file;
     process_number owner;
     std::uint64_t process;
+    std::shared_ptr<connection> through;
 
     [[nodiscard]] bool is_alive() const noexcept { return process == storage->process_; }
 
@@ -96,13 +109,15 @@ class disk {
                [done](const journal_status& status) {
                  done.tell(casty::detail::refusal<Reply>(status));
                },
-           .writes = writes},
+           .writes = writes,
+           .through = through},
           owner);
     }
   };
 
  private:
   void finish_first(process_number owner);
+  void finish(const operation& first);
   void after_delay(duration due, duration waited, std::function<void()> then);
   [[nodiscard]] duration takes();
 

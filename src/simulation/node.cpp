@@ -117,7 +117,7 @@ clustered_actor_system& node::system() const {
 
 casty::journal node::journal(std::string_view name) const {
   (void)system();
-  return parts_->storage.open(name, parts_->process().runs.number());
+  return parts_->storage.open(name, parts_->process().runs.number(), file_owner::program);
 }
 
 casty::journal node::shared_journal(std::string_view name) const {
@@ -179,7 +179,8 @@ void node::start() {
           [this](casty::cluster::storage_engine engine, const std::string& place) {
             using enum casty::cluster::storage_engine;
             return engine == memory   ? in_memory_journal()
-                   : engine == sqlite ? journal(place)
+                   : engine == sqlite ? parts_->storage.open(place, parts_->process().runs.number(),
+                                                             file_owner::node)
                                       : shared_journal(place);
           };
     }

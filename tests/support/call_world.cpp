@@ -218,14 +218,9 @@ void call_world::begin_outage() {
     cluster_->set_database(casty::simulation::database_state::down);
     return;
   }
-  // A member can lose its agreed log after an I/O error. If most members did so, the cluster would
-  // wait for an operator.
-  if (one_in(2)) {
-    cluster()[members - 1].set_disk(one_in(2) ? disk_state::failing : disk_state::full);
-    return;
-  }
-  for (unsigned member = 0; member < members; ++member) {
-    cluster()[member].set_disk(disk_state::full);
+  const disk_state state = one_in(2) ? disk_state::failing : disk_state::full;
+  for (unsigned member = one_in(3) ? members - 1 : 0; member < members; ++member) {
+    cluster()[member].set_disk(state);
   }
 }
 
