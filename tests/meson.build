@@ -1098,6 +1098,29 @@ if not sanitized
     is_parallel: false,
     timeout: 600,
   )
+  test(
+    'failing_disks',
+    python,
+    args: [
+      files('persistence/sqlite/node_storage_processes.py'),
+      executable(
+        'node_storage_node',
+        'persistence/sqlite/node_storage_node.cpp',
+        cpp_args: casty_warnings,
+        dependencies: casty_cluster_dep,
+        override_options: unoptimized,
+      ),
+      shared_module(
+        'lossy_disk',
+        'support/lossy_disk.cpp',
+        cpp_args: [casty_warnings, '-U_FILE_OFFSET_BITS'],  # it defines both names of each call
+        dependencies: cpp.find_library('dl', required: false),
+      ),
+    ],
+    suite: 'processes',
+    is_parallel: false,
+    timeout: 900,
+  )
 endif
 
 if not sanitized
