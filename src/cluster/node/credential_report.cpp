@@ -91,6 +91,10 @@ void credential_report::add_findings(std::vector<observe::finding>& to) {
         {"certificate_files", "The changed TLS files cannot be used, so the old ones stay: " +
                                   status.reload_failure + '.'});
   }
+  if (!status.refusal.empty()) {
+    to.push_back({"certificate_files", "Peers will refuse the certificate " + certificate_file_ +
+                                           ", so new connections fail: " + status.refusal + '.'});
+  }
   for (const std::string& key : keys_with_variables_) {
     to.push_back({"guessable_secret",
                   "The key " + key +

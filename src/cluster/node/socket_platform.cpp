@@ -12,6 +12,7 @@
 #include "cluster/node/credential_report.hpp"
 #include "cluster/node/store_options.hpp"
 #include "consensus/threaded_store.hpp"
+#include "net/transport/host_and_port.hpp"
 #include "persistence/folders.hpp"
 #include "persistence/postgres/open_journal.hpp"
 #include "runtime/services/system_services.hpp"
@@ -34,13 +35,16 @@ std::string bind(net::tcp_transport& network, const cluster_options& options) {
 }
 
 std::unique_ptr<net::tls_transport> tls_over(net::tcp_transport& below, const logger& log,
-                                             const cluster_options& options,
+                                             const cluster_options& options, bool listens,
                                              credential_report& report) {
   if (!options.tls) {
     return nullptr;
   }
-  const net::tls_options files{options.tls->ca, options.tls->certificate, options.tls->key,
-                               options.tls->crl};
+  const std::string own_host(options.advertise.empty() ? options.host
+                                                       : net::parts_of(options.advertise).host);
+  const net::tls_options files{options.tls->ca,  options.tls->certificate,
+                               options.tls->key, options.tls->crl,
+                               own_host,         !listens};
   const net::tls_hooks hooks{
       .report =
           [log](std::string_view reason) {
@@ -77,7 +81,7 @@ socket_platform::socket_platform(const logger& log, const cluster_options& optio
       listens_at_(listens ? bind(tcp_, options) : std::string()),
       poll_pause_max_(poll_pause_max(options.required_quorum)),
       credentials_(std::make_shared<credential_report>(options)),
-      tls_(tls_over(tcp_, log, options, *credentials_)) {
+      tls_(tls_over(tcp_, log, options, listens, *credentials_)) {
 #ifdef CASTY_HAS_POSTGRES
   // The storage is opened only after the wait for `required_quorum`.
   if (options.storage.starts_with("postgres")) {

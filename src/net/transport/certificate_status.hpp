@@ -41,6 +41,7 @@ struct certificate_expiry {
 struct certificate_status {
   std::vector<certificate_expiry> chain = {};  // in use, from the node to its authority
   std::string reload_failure = {};             // why changed files are not in use
+  std::string refusal = {};  // why peers refuse the certificate in use, unless it has expired
 };
 
 }  // namespace casty::net

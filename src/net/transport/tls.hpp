@@ -23,13 +23,16 @@ struct tls_options {
   std::string certificate_file = {};  ///< this node's certificate, then the intermediate CAs
   std::string key_file = {};          ///< without a password
   std::string crl_file = {};          ///< revoked certificates; empty: none
+  /// Peers require this host in the certificate. Empty: unknown.
+  std::string own_host = {};
+  bool is_client = false;  ///< it accepts no connections
 };
 
 struct tls_hooks {
   /// Called when the files have changed but cannot be used. The old ones stay in use.
   std::function<void(std::string_view reason)> report = {};
-  /// Called when a certificate expires soon, and when a connection ends because the certificate of
-  /// its peer is no longer valid.
+  /// Called when a certificate expires soon, when peers would refuse the one in use, and when a
+  /// connection ends because the certificate of its peer is no longer valid.
   std::function<void(std::string_view event)> warn = {};
   /// Seconds since 1970, to check whether certificates are valid. Empty: the clock of the machine.
   std::function<std::int64_t()> wall_clock_seconds = {};
@@ -46,6 +49,9 @@ class tls_context;
 /// The files are checked for each new connection and every 10 s, and read again if they have
 /// changed. Then open connections end if the certificate of their peer is no longer trusted. Its
 /// expiry ends them only if the change revokes some certificate.
+///
+/// The authorities, the revocations, and the certificate with its key are replaced independently.
+/// A certificate that peers would refuse never replaces one that they accept.
 class tls_transport final : public transport {
  public:
   /// @param below  Must outlive this transport, with its streams and operations.
@@ -56,7 +62,7 @@ class tls_transport final : public transport {
 
   /// Reads the files, even if they seem to be unchanged.
   ///
-  /// @throws  Like the constructor. Then the old files stay in use.
+  /// @throws  Like the constructor. Then the old content of that file stays in use.
   void reload();
 
   [[nodiscard]] std::unique_ptr<operation> listen(

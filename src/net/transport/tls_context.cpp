@@ -13,13 +13,13 @@
 #include <sys/stat.h>
 
 #include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
 
 #include "casty/core/error.hpp"
 #include "core/error_detail.hpp"
 #include "net/transport/tls_refusal.hpp"
+#include "net/transport/tls_trial.hpp"
 
 namespace casty::net {
 
@@ -41,9 +41,6 @@ constexpr std::array key_exchange_groups{"*X25519MLKEM768", "*X25519", "P-256", 
 #else
 constexpr std::array key_exchange_groups{"X25519", "P-256", "P-384", "P-521"};
 #endif
-
-// Keys with a password are refused. By default, OpenSSL would ask for the password at the terminal.
-int no_password(char*, int, int, void*) { return -1; }
 
 // The subject as in RFC 2253, which escapes everything that is not plain text.
 std::string subject_of(const X509* certificate, const char* if_unnamed = "the peer") {
@@ -192,12 +189,6 @@ void refuse_slow_keys(int is_sent, int /*version*/, int content_type, const void
   }
 }
 
-void require(bool is_done, const std::string& file, const std::string& text) {
-  if (!is_done) {
-    throw error(errc::unavailable, file + ": " + text + ": " + openssl_error());
-  }
-}
-
 // OpenSSL refuses a whole list if it lacks one of the groups, such as X25519 in FIPS mode.
 bool set_available_groups(SSL_CTX* context) {
   std::string available;
@@ -213,13 +204,13 @@ bool set_available_groups(SSL_CTX* context) {
   return SSL_CTX_set1_groups_list(context, available.c_str()) == 1;
 }
 
-context_ptr read(const tls_options& files) {
+context_ptr context_with(const tls_contents& contents) {
   ERR_clear_error();
   context_ptr made(SSL_CTX_new(TLS_method()));
   SSL_CTX* to = made.get();
   if (to == nullptr || SSL_CTX_set_min_proto_version(to, TLS1_2_VERSION) != 1 ||
       SSL_CTX_set_cipher_list(to, "ECDHE+AESGCM:ECDHE+CHACHA20") != 1 ||
-      !set_available_groups(to)) {
+      !set_available_groups(to) || !add_contents(*to, contents)) {
     throw error(errc::unavailable, "OpenSSL cannot create a TLS context: " + openssl_error());
   }
   // Each connection authenticates its peer. A resumed session could outlive a certificate.
@@ -229,53 +220,17 @@ context_ptr read(const tls_options& files) {
   // Only the certificates in the file are sent, because the peer has the CA.
   SSL_CTX_set_mode(to, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_verify(to, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, keep_reason);
-  SSL_CTX_set_default_passwd_cb(to, no_password);
   SSL_CTX_set_max_cert_list(to, chain_bytes_max);
   SSL_CTX_set_msg_callback(to, refuse_slow_keys);
 #ifdef SSL_OP_NO_RX_CERTIFICATE_COMPRESSION
   SSL_CTX_set_options(to, SSL_OP_NO_RX_CERTIFICATE_COMPRESSION);  // it would hide the curves
 #endif
-
-  require(SSL_CTX_load_verify_file(to, files.ca_file.c_str()) == 1, files.ca_file,
-          "cannot read a certificate of a CA");
-  if (!files.crl_file.empty()) {
+  if (contents.revocations != nullptr) {
     X509_STORE* const store = SSL_CTX_get_cert_store(to);
-    X509_LOOKUP* const lookup = X509_STORE_add_lookup(store, X509_LOOKUP_file());
-    require(lookup != nullptr &&
-                X509_load_crl_file(lookup, files.crl_file.c_str(), X509_FILETYPE_PEM) > 0,
-            files.crl_file, "cannot read a list of revoked certificates");
     X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK);
     X509_STORE_set_lookup_crls(store, lists_of_issuer);
   }
-  require(SSL_CTX_use_certificate_chain_file(to, files.certificate_file.c_str()) == 1,
-          files.certificate_file, "cannot read a certificate");
-  require(SSL_CTX_use_PrivateKey_file(to, files.key_file.c_str(), SSL_FILETYPE_PEM) == 1,
-          files.key_file, "cannot read the key of the certificate");
-  require(SSL_CTX_check_private_key(to) == 1, files.key_file,
-          "the key belongs to another certificate");
   return made;
-}
-
-// Two authorities may use the same number.
-std::multiset<std::string> revoked_serial_numbers(const std::string& crl_file) {
-  using list_ptr = std::unique_ptr<X509_CRL, ended_by<X509_CRL_free>>;
-  std::multiset<std::string> numbers;
-  if (crl_file.empty()) {
-    return numbers;
-  }
-  const memory_ptr file(BIO_new_file(crl_file.c_str(), "r"));
-  require(file != nullptr, crl_file, "cannot read a list of revoked certificates");
-  while (const list_ptr list{PEM_read_bio_X509_CRL(file.get(), nullptr, no_password, nullptr)}) {
-    const STACK_OF(X509_REVOKED)* const entries = X509_CRL_get_REVOKED(list.get());
-    for (int at = 0; at < sk_X509_REVOKED_num(entries); ++at) {
-      const ASN1_INTEGER* const number =
-          X509_REVOKED_get0_serialNumber(sk_X509_REVOKED_value(entries, at));
-      numbers.emplace(reinterpret_cast<const char*>(ASN1_STRING_get0_data(number)),
-                      static_cast<std::size_t>(ASN1_STRING_length(number)));
-    }
-  }
-  ERR_clear_error();  // the end of the file
-  return numbers;
 }
 
 // 0 for a malformed time. Peers refuse such a certificate like an expired one.
@@ -298,6 +253,16 @@ std::string openssl_error() {
   return text != nullptr ? text : "error " + std::to_string(code);
 }
 
+void expect_host(SSL& session, const std::string& host) {
+  SSL_set_hostflags(&session, host_flags);
+  if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(&session), host.c_str()) == 1) {
+    return;
+  }
+  if (SSL_set1_host(&session, host.c_str()) != 1) {
+    throw error(errc::bad_argument, "'" + host + "' is not a valid host: " + openssl_error());
+  }
+}
+
 tls_context::tls_context(tls_options files, tls_hooks hooks)
     : files_(std::move(files)), hooks_(std::move(hooks)) {
   reload();
@@ -306,14 +271,56 @@ tls_context::tls_context(tls_options files, tls_hooks hooks)
 // The stamps are taken first, so that a file that changes during the reload is read again.
 void tls_context::reload() {
   tried_ = stamps_now();
-  context_ptr made = read(files_);
-  std::multiset<std::string> revoked = revoked_serial_numbers(files_.crl_file);
-  has_new_revocation_ = !std::ranges::includes(revoked_, revoked);
-  revoked_ = std::move(revoked);
-  read_ = std::move(made);
+  tls_contents next = contents_;
+  std::optional<error> failure;
+  const auto attempt = [&](const auto& read) {
+    try {
+      read();
+    } catch (const error& unusable) {
+      if (read_ == nullptr) {
+        throw;
+      }
+      failure = failure.value_or(unusable);
+    }
+  };
+  attempt([&] { next.authorities = read_authorities(files_); });
+  attempt([&] { next.revocations = read_revocations(files_); });
+  attempt([&] { replace_key_pair(next); });
+  use(std::move(next));
+  if (failure) {
+    throw error(*failure);
+  }
   reload_failure_.clear();
   loaded_ = tried_;
   warned_at_ = 0;
+}
+
+// If peers refuse both certificates, the file decides. They may have other authorities than this
+// node, which nothing here can show.
+void tls_context::replace_key_pair(tls_contents& next) const {
+  tls_contents renewed = next;
+  renewed.key_pair = read_key_pair(files_);
+  if (next.key_pair != nullptr) {
+    const std::string refusal = own_refusal_in(*context_with(renewed));
+    if (!refusal.empty() && own_refusal_in(*context_with(next)).empty()) {
+      throw error(errc::unavailable, files_.certificate_file + ": " + refusal);
+    }
+  }
+  next = std::move(renewed);
+}
+
+std::string tls_context::own_refusal_in(SSL_CTX& context) const {
+  return refusal_by_peers(context, files_, wall_clock_seconds());
+}
+
+void tls_context::use(tls_contents next) {
+  context_ptr made = context_with(next);
+  std::multiset<std::string> revoked = revoked_serial_numbers(next);
+  own_refusal_ = own_refusal_in(*made);
+  has_new_revocation_ = !std::ranges::includes(revoked_, revoked);
+  revoked_ = std::move(revoked);
+  contents_ = std::move(next);
+  read_ = std::move(made);
   for (verified_connection* each : std::vector(open_.begin(), open_.end())) {
     each->verify_again();
   }
@@ -373,11 +380,19 @@ void tls_context::check_expiry() {
     return;
   }
   const std::int64_t now = wall_clock_seconds();
-  const certificate_status status{own_chain(now), reload_failure_};
+  certificate_status status{own_chain(now), reload_failure_};
+  const bool has_expired = std::ranges::any_of(status.chain, &certificate_expiry::has_expired);
+  if (!own_refusal_.empty() && !has_expired) {  // it may have become valid
+    own_refusal_ = own_refusal_in(*read_);
+    status.refusal = own_refusal_;
+  }
   if (hooks_.checked) {
     hooks_.checked(status);
   }
-  const bool has_expired = std::ranges::any_of(status.chain, &certificate_expiry::has_expired);
+  if (std::exchange(warned_refusal_, status.refusal) != status.refusal && !status.refusal.empty() &&
+      hooks_.warn) {
+    hooks_.warn("peers will refuse " + files_.certificate_file + ": " + status.refusal);
+  }
   if (!hooks_.warn || (now - warned_at_ < certificate_expiry::day && has_expired == had_expired_)) {
     return;
   }

@@ -11,8 +11,10 @@
 #include <vector>
 
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 
 #include "net/transport/tls.hpp"
+#include "net/transport/tls_files.hpp"
 
 namespace casty::net {
 
@@ -27,6 +29,14 @@ using tls_session = std::unique_ptr<SSL, ended_by<SSL_free>>;
 
 /// Returns the reason why the last call of OpenSSL on this thread has failed, and clears it.
 [[nodiscard]] std::string openssl_error();
+
+// Only subjectAltNames are checked.
+inline constexpr unsigned host_flags =
+    X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS;
+/// The certificate of the peer must contain this IP address or DNS name.
+///
+/// @throws  `casty::error` with bad_argument.
+void expect_host(SSL& session, const std::string& host);
 
 /// An open connection, whose peer is verified again when the files have changed.
 class verified_connection {
@@ -76,6 +86,9 @@ class tls_context {
   };
   using stamps = std::array<stamp, 4>;
 
+  void replace_key_pair(tls_contents& next) const;
+  void use(tls_contents next);
+  [[nodiscard]] std::string own_refusal_in(SSL_CTX& context) const;
   [[nodiscard]] static stamp stamp_of(const std::string& file) noexcept;
   [[nodiscard]] stamps stamps_now() const noexcept;
   [[nodiscard]] std::int64_t wall_clock_seconds() const;
@@ -85,11 +98,14 @@ class tls_context {
   tls_hooks hooks_;
   stamps tried_ = {};
   stamps loaded_ = {};
+  tls_contents contents_;
   std::unique_ptr<SSL_CTX, ended_by<SSL_CTX_free>> read_;  // shared with its sessions
   std::set<verified_connection*> open_;
   std::int64_t warned_at_ = 0;  // that the certificate expires
   bool had_expired_ = false;    // at that time
   std::string reload_failure_;
+  std::string own_refusal_;             // of the certificate in use
+  std::string warned_refusal_;          // the last one in the log
   std::multiset<std::string> revoked_;  // serial numbers
   bool has_new_revocation_ = false;     // in the last reload
 };

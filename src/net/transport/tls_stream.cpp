@@ -20,9 +20,6 @@ namespace {
 
 using certificate_ptr = std::unique_ptr<X509, ended_by<X509_free>>;
 
-// Only subjectAltNames are checked.
-constexpr unsigned host_flags =
-    X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS;
 // The most bytes that are encrypted at a time.
 constexpr std::size_t tls_write_bytes = 64U << 10;
 // The greatest size of a TLS record.
@@ -115,15 +112,8 @@ class tls_state final : public stream_events,
 };
 
 void tls_state::expect(const std::string& host) {
-  SSL* session = session_.get();
-  SSL_set_connect_state(session);
-  SSL_set_hostflags(session, host_flags);
-  if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(session), host.c_str()) == 1) {
-    return;
-  }
-  if (SSL_set1_host(session, host.c_str()) != 1) {
-    throw error(errc::bad_argument, "'" + host + "' is not a valid host: " + openssl_error());
-  }
+  SSL_set_connect_state(session_.get());
+  expect_host(*session_, host);
 }
 
 void tls_state::start(stream_events& above) {

@@ -124,6 +124,121 @@ TEST_CASE("net/transport/tls_context: a revoked certificate ends the connections
   CHECK_FALSE(nodes.are_connected());
 }
 
+/// Writes the files "renewed.pem" and "renewed.key" for the node a.
+void issue_for_a(const certificates& files, const std::string& usages, const std::string& host,
+                 const std::string& signer = "ours/ca") {
+  files.openssl(
+      "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=a -days 500 -keyout "
+      "renewed.key -out renewed.pem -addext basicConstraints=CA:false -CA " +
+      signer + ".pem -CAkey " + signer + ".key -addext extendedKeyUsage=" + usages +
+      " -addext subjectAltName=DNS:" + host);
+}
+
+void renew_a(const certificates& files) {
+  replace(files.file("ours/a.pem"), files.file("renewed.pem"));
+  replace(files.file("ours/a.key"), files.file("renewed.key"));
+}
+
+TEST_CASE("net/transport/tls_context: a certificate that peers would refuse replaces no good one") {
+  const replaceable_files files;
+  world simulation{1};
+  fabric network{simulation};
+  tls_options of_a = files.files_of("a");
+  of_a.own_host = "a";
+  warned_node a{network, "a", of_a};
+  const std::int64_t lifetime = a.status.chain.at(0).lifetime_seconds;
+  std::string reason;
+  SUBCASE("it is only for servers") {
+    issue_for_a(files, "serverAuth", "a");
+    reason = "it needs the usage clientAuth";
+  }
+  SUBCASE("it is only for clients") {
+    issue_for_a(files, "clientAuth", "a");
+    reason = "a node needs the usages serverAuth and clientAuth";
+  }
+  SUBCASE("it has another host") {
+    issue_for_a(files, "serverAuth,clientAuth", "c");
+    reason = "it must contain the host a";
+  }
+  SUBCASE("it lacks its intermediate") {
+    files.openssl(
+        "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=issuer -days 900 "
+        "-CA ours/ca.pem -CAkey ours/ca.key -keyout issuer.key -out issuer.pem");
+    issue_for_a(files, "serverAuth,clientAuth", "a", "issuer");
+    reason = "unable to get local issuer certificate";
+  }
+
+  renew_a(files);
+  simulation.run_for(duration::seconds(25));
+
+  CHECK(a.status.reload_failure.c_str() == doctest::Contains(reason.c_str()));
+  CHECK(a.status.refusal == "");
+  CHECK(a.status.chain.at(0).lifetime_seconds == lifetime);
+  warned_node b{network, "b", files.files_of("b")};
+  REQUIRE(b.peer.send("a:1", "hello"));
+  simulation.run_for(duration::seconds(5));
+  CHECK(a.peer.got["b:1"].size() == 1);
+
+  issue_for_a(files, "serverAuth,clientAuth", "a");
+  renew_a(files);
+  simulation.run_for(duration::seconds(11));
+
+  CHECK(a.status.reload_failure == "");
+  CHECK(a.status.chain.at(0).lifetime_seconds > lifetime);
+}
+
+TEST_CASE("net/transport/tls_context: a revocation takes effect beside an unusable certificate") {
+  connected_nodes nodes;
+  SUBCASE("peers would refuse it") {
+    issue_for_a(nodes.files, "serverAuth", "a");
+    renew_a(nodes.files);
+  }
+  SUBCASE("it cannot be read") { nodes.files.put("ours/a.pem", "garbage"); }
+  SUBCASE("the authority cannot be read") { nodes.files.put("ca", "garbage"); }
+
+  nodes.files.revoke("ours", "b");
+  replace(nodes.files.file("crl"), nodes.files.file("ours/ca.crl"));
+  nodes.simulation.run_for(duration::seconds(11));
+
+  CHECK(nodes.a.status.reload_failure != "");
+  CHECK(nodes.a.warnings ==
+        std::vector<std::string>{"a connection was closed: the certificate of 'CN=b' is refused: "
+                                 "certificate revoked"});
+  CHECK_FALSE(nodes.are_connected());
+}
+
+TEST_CASE("net/transport/tls_context: a node starts with a refused certificate, and reports it") {
+  const replaceable_files files;
+  issue_for_a(files, "clientAuth", "a");
+  renew_a(files);
+  world simulation{1};
+  fabric network{simulation};
+  tls_options of_client = files.files_of("a");
+  of_client.is_client = true;
+
+  const warned_node a{network, "a", files.files_of("a")};
+  const warned_node client{network, "c", of_client};
+  simulation.run_for(duration::seconds(35));
+
+  CHECK(a.status.refusal.c_str() == doctest::Contains("serverAuth"));
+  CHECK(a.warnings.size() == 1);
+  CHECK(client.status.refusal == "");
+  CHECK(client.warnings.empty());
+}
+
+TEST_CASE("net/transport/tls_context: a certificate that is not valid yet is reported until then") {
+  const replaceable_files files;
+  world simulation{1};
+  fabric network{simulation};
+  warned_node a{network, "a", files.files_of("a"), -2};
+  CHECK(a.status.refusal.c_str() == doctest::Contains("not yet valid"));
+
+  a.days_ahead = 0;
+  simulation.run_for(duration::seconds(11));
+
+  CHECK(a.status.refusal == "");
+}
+
 TEST_CASE("net/transport/tls_context: a list of revoked certificates is in force at any time") {
   const replaceable_files files;
   files.revoke("ours", "b --days 1");
