@@ -57,6 +57,9 @@ class pgbouncer {
     ::waitpid(process_, nullptr, 0);
   }
 
+  [[nodiscard]] std::string socket_folder() const {
+    return std::filesystem::path(folder_.file("users")).parent_path();
+  }
   /// The same connection string, through this pooler.
   [[nodiscard]] std::string route(const std::string& conninfo) const {
     return conninfo + " host=" + folder_.file("");

@@ -1,6 +1,7 @@
 #include "persistence/postgres/exclusive_lock.hpp"
 
 #include <algorithm>
+#include <random>
 #include <string_view>
 
 namespace casty::postgres {
@@ -12,6 +13,8 @@ constexpr std::string_view lost_lock_text =
 
 // All releases use this key, so that they exclude each other.
 constexpr std::int64_t lock_key = 7161121870144;
+// Above the keys of casty, and those that programs usually choose.
+constexpr std::int64_t marks_min = std::int64_t{1} << 62U;
 
 // The SQL that applies one of PostgreSQL's advisory lock functions to the key.
 [[nodiscard]] std::string lock_call(const std::string& function) {
@@ -55,7 +58,7 @@ void exclusive_lock::take(connection& server, const std::string& conninfo,
                   "sessions; connect directly, or use pool_mode = session",
                   false);
   }
-  end_former_holders(server);
+  mark_session(server);
   // The server must notice a machine that has failed, to release its lock.
   server.execute(
       "SET tcp_keepalives_idle = 5; SET tcp_keepalives_interval = 2; SET tcp_keepalives_count = 3; "
@@ -89,25 +92,21 @@ bool exclusive_lock::is_lost(const refusal& refused) noexcept {
 }
 
 // The server may not have noticed that a connection was lost. Its process then keeps the lock of
-// this journal, or waits for it. The lock, the process number and the start time together prove
-// that the process has served this journal.
-void exclusive_lock::end_former_holders(connection& server) {
-  constexpr const char* find =
-      "SELECT pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND "
-      "(classid::bigint << 32) + objid::bigint = $3) AND pg_terminate_backend(pid) "
-      "FROM pg_stat_activity WHERE pid = $1 AND pid <> pg_backend_pid() AND "
-      "(extract(epoch FROM backend_start) * 1000000)::bigint = $2";
-  std::erase_if(holders_, [&](const holder& each) {
-    const rows found =
-        server.ask(find, parameters().add(each.pid).add(each.started_us).add(lock_key));
-    return found.count() == 0;
-  });
-  const rows own = server.ask(
-      "SELECT pid, (extract(epoch FROM backend_start) * 1000000)::bigint FROM pg_stat_activity "
-      "WHERE pid = pg_backend_pid()");
-  if (own.count() == 1) {
-    holders_.push_back({own.number(0, 0), own.number(0, 1)});
+// this journal, or waits for it. A process number does not identify that session, because a pooler
+// gives the process to its next client. But the pooler first releases all locks, including the
+// mark. In case it does not, each journal removes the marks that it inherits.
+void exclusive_lock::mark_session(connection& server) {
+  server.execute("SELECT pg_advisory_unlock_all()");
+  if (mark_ == 0) {
+    std::random_device random;
+    mark_ = std::uniform_int_distribution<std::int64_t>(marks_min)(random);
+  } else {
+    (void)server.ask(
+        "SELECT pg_terminate_backend(pid) FROM pg_locks WHERE locktype = 'advisory' AND "
+        "objsubid = 1 AND (classid::bigint << 32) + objid::bigint = $1",
+        parameters().add(mark_));
   }
+  server.execute("SELECT pg_advisory_lock_shared(" + std::to_string(mark_) + ')');
 }
 
 }  // namespace casty::postgres

@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <string>
-#include <vector>
 
 #include "persistence/postgres/connection.hpp"
 
@@ -25,16 +24,11 @@ class exclusive_lock {
   [[nodiscard]] static bool is_lost(const refusal& refused) noexcept;
 
  private:
-  // A server process that has served this journal. Process numbers are used again, start times are
-  // not.
-  struct holder {
-    std::int64_t pid;
-    std::int64_t started_us;
-  };
+  void mark_session(connection& server);
 
-  void end_former_holders(connection& server);
-
-  std::vector<holder> holders_;  // the current one, and earlier ones that may still run
+  // The key of a further advisory lock, which only the sessions of this journal hold. 0 before the
+  // first session.
+  std::int64_t mark_ = 0;
 };
 
 }  // namespace casty::postgres

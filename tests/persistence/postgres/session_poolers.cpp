@@ -1,6 +1,9 @@
 // The journal behind a real PgBouncer.
 #include "persistence/postgres/session.hpp"
 
+#include <sys/socket.h>
+#include <sys/un.h>
+
 #include <string>
 
 #include <doctest/doctest.h>
@@ -53,6 +56,43 @@ TEST_CASE("persistence/postgres/session: exclusive works only with a pooler of s
 
   const casty::journal first = casty::postgres_journal(sessions.route(db.conninfo), alone);
   CHECK(has(refusal_at(sessions.route(db.conninfo), alone), "another process has the journal"));
+}
+
+// Like a broken network, for all connections of this process.
+void cut_connections_to(const pgbouncer& pooler) {
+  for (int descriptor = 0; descriptor < 1024; ++descriptor) {
+    sockaddr_un peer = {};
+    socklen_t size = sizeof(peer) - 1;
+    if (::getpeername(descriptor, reinterpret_cast<sockaddr*>(&peer), &size) == 0 &&
+        peer.sun_family == AF_UNIX && has(peer.sun_path, pooler.socket_folder())) {
+      ::shutdown(descriptor, SHUT_RDWR);
+    }
+  }
+}
+
+TEST_CASE(
+    "persistence/postgres/session: a former owner does not end the session of its successor") {
+  // Without a reset, the next client of the pool also inherits the locks.
+  for (const char* const reset : {"DISCARD ALL", "SELECT 1"}) {
+    const pgbouncer pooler(database::server(), "session",
+                           "server_reset_query = " + std::string(reset) + '\n');
+    database db;
+    const casty::postgres_options alone{.exclusive = true, .timeout = casty::duration::seconds(2)};
+    blocking_journal first = journal_at(pooler.route(db.conninfo), alone);
+    REQUIRE(first.persist("a", 0, entry(1)).detail == "");
+    const std::string holder = "SELECT min(pid) FROM pg_locks WHERE locktype = 'advisory'";
+    const std::string former = db.admin.run(holder);
+    cut_connections_to(pooler);
+    db.admin.await_true("query = '" + std::string(reset) + "' AND state = 'idle' " +
+                        "FROM pg_stat_activity WHERE pid = " + former);
+    blocking_journal second = journal_at(pooler.route(db.conninfo), alone);
+    REQUIRE(db.admin.run(holder) == former);
+
+    CHECK(has(first.persist("a", 1, entry(2)).detail, "another process has the journal"));
+
+    CHECK(second.persist("b", 0, entry(1)).detail == "");
+    CHECK(db.admin.run(holder) == former);
+  }
 }
 
 TEST_CASE("persistence/postgres/session: behind a pooler, it continues after a restart") {
