@@ -92,4 +92,13 @@ if is_variable('ledger_core_dep') and ledger_tests.length() > 0
       timeout: 400,
     )
   endif
+  if not sanitized
+    test(
+      'ledger_systemd_unit',
+      python,
+      args: [files('systemd_unit.py'), meson.project_build_root(), ledger, casty_tool],
+      suite: 'systemd',
+      timeout: 600,
+    )
+  endif
 endif

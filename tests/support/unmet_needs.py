@@ -18,6 +18,7 @@ SERVERS = {
     "older": ["pg_ctl", "etcd"],
     "monitoring": ["chromium", "prometheus"],
     "web": ["chromium", "chromedriver", "nginx", "node", "javac"],
+    "systemd": ["systemd-nspawn"],
 }
 
 
@@ -34,6 +35,7 @@ def main():
             print(suite, "it needs", " and ".join(lacking).replace("pg_ctl", "PostgreSQL"))
     if os.geteuid() != 0:
         print("processes", "it needs root, for network namespaces")
+        print("systemd", "it needs root, for a container")
 
 
 if __name__ == "__main__":

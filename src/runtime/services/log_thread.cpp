@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <spdlog/details/log_msg_buffer.h>
 #include <spdlog/sinks/stdout_color_sinks.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -28,6 +29,7 @@ using spdlog::details::log_msg;
 using spdlog::details::log_msg_buffer;
 
 constexpr std::size_t queued_bytes_max = 1U << 20;
+constexpr const char* line_pattern = "%Y-%m-%d %H:%M:%S.%e %^%l%$ %v";
 constexpr duration end_timeout = duration::seconds(1);
 
 // Threads inherit the mask of the thread that starts them.
@@ -46,11 +48,30 @@ class blocked_signals {
   sigset_t previous_ = {};
 };
 
+// Children inherit the variable, also with another standard error: see systemd.exec(5).
+bool is_stderr_the_journal() {
+  const char* const stream = std::getenv("JOURNAL_STREAM");
+  struct stat found = {};
+  return stream != nullptr && ::fstat(STDERR_FILENO, &found) == 0 &&
+         stream == std::to_string(found.st_dev) + ':' + std::to_string(found.st_ino);
+}
+
+// The journal of systemd removes this prefix from the line: see sd-daemon(3).
+const char* priority_prefix(spdlog::level::level_enum level) noexcept {
+  if (level >= spdlog::level::err) {
+    return "<3>";
+  }
+  if (level == spdlog::level::warn) {
+    return "<4>";
+  }
+  return level == spdlog::level::info ? "<6>" : "<7>";
+}
+
 class stderr_writer {
  public:
   // With SIGPIPE blocked, a write to a closed pipe fails, and does not end the process.
   stderr_writer() : process_(::getpid()) {
-    stderr_.set_pattern("%Y-%m-%d %H:%M:%S.%e %^%l%$ %v");
+    stderr_.set_pattern(line_pattern);
     const blocked_signals blocked;
     std::thread([this] {
       name_this_thread("casty-log");
@@ -113,12 +134,17 @@ class stderr_writer {
   }
   void write(const log_msg& line) noexcept {
     try {
+      if (has_priorities_ && std::exchange(pattern_level_, line.level) != line.level) {
+        stderr_.set_pattern(std::string(priority_prefix(line.level)) + line_pattern);
+      }
       stderr_.log(line);
     } catch (...) {  // nobody can be told
     }
   }
 
   const pid_t process_;
+  const bool has_priorities_ = is_stderr_the_journal();
+  spdlog::level::level_enum pattern_level_ = spdlog::level::off;
   // Without spdlog's global lock of the console, which a child of `fork` could inherit locked.
   spdlog::sinks::stderr_color_sink_st stderr_;
   std::mutex mutex_;

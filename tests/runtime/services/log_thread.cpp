@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -113,6 +114,33 @@ TEST_CASE("runtime/services/log_thread: a stderr whose reader is gone does not e
     system.log().warning("hello");
   }
   CHECK(::write(STDERR_FILENO, "", 0) == 0);
+}
+
+TEST_CASE("runtime/services/log_thread: only lines for the journal of systemd have a priority") {
+  for (const bool is_journal : {true, false}) {
+    const support::captured_stderr captured;
+    struct stat file = {};
+    REQUIRE(::fstat(STDERR_FILENO, &file) == 0);
+    const std::string stream =
+        std::to_string(file.st_dev) + ':' + std::to_string(file.st_ino + (is_journal ? 0 : 1));
+
+    const pid_t child = ::fork();
+    REQUIRE(child >= 0);
+    if (child == 0) {
+      ::setenv("JOURNAL_STREAM", stream.c_str(), 1);
+      {
+        const casty::actor_system system({.workers = 1});
+        system.log().warning("first");
+        system.log().error("second");
+      }
+      std::_Exit(0);
+    }
+    REQUIRE(::waitpid(child, nullptr, 0) == child);
+
+    const std::string text = captured.text();
+    CHECK(text.starts_with(is_journal ? "<4>20" : "20"));
+    CHECK(text.find(is_journal ? "\n<3>20" : "\n20") != std::string::npos);
+  }
 }
 
 TEST_CASE("runtime/services/log_thread: a forked child writes its own lines") {
