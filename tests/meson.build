@@ -406,6 +406,8 @@ unit_tests = {
     'runtime/scheduler/network_worker.cpp',
     'sharding/hosting.cpp',
     'sharding/detail/hosted_ask.cpp',
+    'sharding/named_types.cpp',
+    'sharding/wake/task_parcel.cpp',
     'simulation/disk.cpp',
     'sharding/send_order.cpp',
     'remote/twins.cpp',

@@ -2,9 +2,11 @@
 /// The shard actors of a client, which only send to the owners.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "casty/cluster/client.hpp"
+#include "casty/sharding/client_types.hpp"
 #include "casty/sharding/detail/shard_region.hpp"
 #include "cluster/state/shard_table.hpp"
 
@@ -20,5 +22,11 @@ namespace casty::detail {
 [[nodiscard]] shard_actors open_client_shards(cluster_client& client, const std::string& name,
                                               const shard_protocol& protocol,
                                               const cluster::shard_definition& definition);
+
+/// Like the function of client_types.hpp.
+///
+/// @param goes_on  See `cluster::type_lookup`.
+void open_client_type(cluster_client& client, client_type_request request,
+                      std::function<bool(const error& failure)> goes_on);
 
 }  // namespace casty::detail

@@ -177,7 +177,7 @@ void send_order::send_waiting(ordered_entity& entity) {
       continue;
     }
     (void)next.request->extend_deadline();
-    next.request->waited = host_.limits().now() - next.since;
+    next.request->waited = next.request->waited + (host_.limits().now() - next.since);
     overtakes = overtakes || is_too_slow(entity, next);
     if (next.request->waited < next.request->deadline) {
       pass_on(std::move(next.request), &entity);

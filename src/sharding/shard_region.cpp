@@ -265,6 +265,11 @@ shard_actors open_client_shards(cluster_client& client, const std::string& name,
 }
 
 void open_client_type(cluster_client& client, client_type_request request) {
+  open_client_type(client, std::move(request), {});
+}
+
+void open_client_type(cluster_client& client, client_type_request request,
+                      std::function<bool(const error& failure)> goes_on) {
   const auto open = [&facade = client_of(client), request](const cluster::remote_type& found) {
     if (request.make_forwarder != nullptr && found.definition.num_shards != 1) {
       throw error(errc::schema_mismatch, "'" + request.name + "' is not a singleton; use sharded");
@@ -279,7 +284,8 @@ void open_client_type(cluster_client& client, client_type_request request) {
     }
     request.on_open(shards, forwarder);
   };
-  cluster_services_of(client).client->find({request.name, open, std::move(request.on_failure)});
+  cluster_services_of(client).client->find(
+      {request.name, open, std::move(request.on_failure), std::move(goes_on)});
 }
 
 void write_entity(wire::output_archive& to, const actor_handle& shard_actor,

@@ -52,15 +52,23 @@ void client_session::begin_round() {
   for (const std::string& each : search_.take_unused(now())) {
     node_.end_best_effort(each);
   }
-  const std::optional<error> refusal = search_.refusal();
-  for (const open_lookup& each : take_lookups([&](const open_lookup& open) {
-         return refusal || now() >= open.begun_at + type_lookup_timeout;
-       })) {
-    each.lookup.on_failure(
-        refusal.value_or(each.failure.value_or(error(errc::unavailable, search_.problems()))));
-  }
+  end_late_lookups();
   if (now() >= lease_.acts_until() && !is_leaving_) {
     warn(search_.problems());
+  }
+}
+
+void client_session::end_late_lookups() {
+  const std::optional<error> refusal = search_.refusal();
+  const auto failure_of = [&](const open_lookup& open) {
+    return refusal.value_or(open.failure.value_or(error(errc::unavailable, search_.problems())));
+  };
+  const auto has_ended = [&](const open_lookup& open) {
+    return refusal || (open.lookup.goes_on ? !open.lookup.goes_on(failure_of(open))
+                                           : now() >= open.begun_at + type_lookup_timeout);
+  };
+  for (const open_lookup& each : take_lookups(has_ended)) {
+    each.lookup.on_failure(failure_of(each));
   }
 }
 

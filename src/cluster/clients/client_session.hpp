@@ -77,6 +77,7 @@ class client_session final : private remote::cluster_messages {
   [[nodiscard]] duration now() const { return transport_.boot_time(); }
   void poll_after(duration delay);
   void begin_round();
+  void end_late_lookups();
   [[nodiscard]] std::set<std::string> wanted_types() const;
   void send_poll(const std::string& address);
   void follow(const std::string& from, const std::string& to);

@@ -22,6 +22,9 @@ struct type_lookup {
   std::string name;
   std::function<void(const remote_type& found)> on_found;
   std::function<void(const error& failure)> on_failure;
+  /// Called several times a second while the lookup waits. It returns false to end the lookup with
+  /// this failure. Without it, the lookup ends after 15 s.
+  std::function<bool(const error& failure)> goes_on = {};
 };
 
 /// @thread  Any.

@@ -141,13 +141,15 @@ envelope* seal_task(const actor_handle& entity, std::size_t commands,
       [&](void* storage) { ::new (storage) entity_call{std::move(posted)}; });
 }
 
-void post_task(const actor_handle& entity, std::shared_ptr<const open_task> posted) {
+void post_task(const actor_handle& entity, std::shared_ptr<const open_task> posted,
+               bool is_urgent) {
   static constexpr request_operations operations{&operations_of<entity_call>, &fail_task};
   const std::size_t commands = posted->readers.size();
   // A sender has one open delivery at a time. Behind a backlog, it would not get its share.
   // Likewise, an attempt would keep its slot while it waits.
-  const auto post = posted->is_queued_work() || posted->is<attempt_task>() ? post_identified_first
-                                                                           : post_identified;
+  const auto post = is_urgent || posted->is_queued_work() || posted->is<attempt_task>()
+                        ? post_identified_first
+                        : post_identified;
   post({{}, &operations}, seal_task(entity, commands, std::move(posted)));
 }
 

@@ -68,7 +68,9 @@ struct open_task {
 };
 
 /// Sends a task to an entity. An entity that is not event-sourced fails it with not_event_sourced.
-void post_task(const actor_handle& entity, std::shared_ptr<const open_task> posted);
+///
+/// @param is_urgent  It overtakes the mailbox.
+void post_task(const actor_handle& entity, std::shared_ptr<const open_task> posted, bool is_urgent);
 
 /// Of one entity. The names are those of `sharding_options`.
 struct message_limits {

@@ -84,7 +84,7 @@ class task_parcel final : public shard_parcel {
     const bool is_visit =
         task_->is<detail::rebuild_task>() || (order() != nullptr && order()->reads_state());
     is_publication() ? post_publication(entity, *task_, sealers_)
-                     : detail::post_task(entity, std::move(task_));
+                     : detail::post_task(entity, std::move(task_), is_urgent);
     if (is_visit) {  // otherwise a walk or a dump would load all entities into memory
       detail::post_marker(entity, [to = shard_actor_, id = entity_](std::uint32_t /*failures*/) {
         tell(to, event_for(&shard::passivate_unused, id));
@@ -156,6 +156,22 @@ std::string address_of_origin(const shard_runner& runner, std::uint64_t origin) 
                                       : found->second;
 }
 
+// An operator may omit the namespaces. The entity refuses a name that several messages have.
+bool is_urgent_message(const detail::shard_protocol& protocol, const std::string& name) {
+  bool is_urgent = false;
+  for (std::size_t at = 0; at < protocol.readers.size(); ++at) {
+    const wire::type_label* const label = protocol.readers[at].label;
+    if (label != nullptr && label->name == name) {
+      return protocol.parcels[at]->plain->is_urgent;
+    }
+    const std::string_view type = protocol.readers[at].type;
+    if (type == name || type.ends_with("::" + name)) {
+      is_urgent = protocol.parcels[at]->plain->is_urgent;
+    }
+  }
+  return is_urgent;
+}
+
 // Another id would start a singleton for a second time.
 void route_task(shard_runner& runner, shard_header header, std::string entity,
                 detail::open_task&& posted) {
@@ -179,8 +195,11 @@ void route_task(shard_runner& runner, shard_header header, std::string entity,
   posted.readers = runner.type().protocol.readers;
   // A waiting message would write to the entity again, after its erasure.
   const bool is_ordered = posted.is<detail::erasure_task>();
+  const bool is_urgent = order != nullptr && order->sends_message() &&
+                         is_urgent_message(runner.type().protocol, order->message_name);
   auto parcel = std::make_unique<task_parcel>(header, std::move(entity), std::move(posted),
                                               runner.type().protocol.sealers, runner.self());
+  parcel->is_urgent = is_urgent;
   is_ordered ? runner.order().receive(std::move(parcel))
              : runner.logic().receive(std::move(parcel));
 }
