@@ -402,6 +402,7 @@ unit_tests = {
     'persistence/messages/entity_view.cpp',
     'persistence/messages/data_orders.cpp',
     'archive/dump.cpp',
+    'archive/import_routes.cpp',
     'archive/dump_lines.cpp',
     'runtime/scheduler/network_worker.cpp',
     'sharding/hosting.cpp',

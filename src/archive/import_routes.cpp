@@ -76,7 +76,9 @@ std::set<std::string> import_routes::unknown_names() const {
       names.erase(each.former->type);
     }
   }
-  std::erase_if(names, [this](const std::string& each) { return target_->types().contains(each); });
+  std::erase_if(names, [this](const std::string& each) {
+    return target_->types().contains(each) || unlisted_types_.contains(each);
+  });
   return names;
 }
 
@@ -232,7 +234,20 @@ const import_source& import_routes::source_of(const archive_reader& file,
   return *found->second;
 }
 
+// The export of a database also has the records of a type that it has skipped.
+void import_routes::note_skipped_types(std::string_view name) const {
+  if (options_->skip.empty()) {
+    return;
+  }
+  const std::optional<sharding::own_name> own = sharding::parse_own_name(name);
+  if (const std::string_view type = own ? own->type : name.substr(0, name.find('/'));
+      is_skipped(type)) {
+    unlisted_types_.emplace(type);
+  }
+}
+
 import_route import_routes::route(const import_source& source, std::string_view name) const {
+  note_skipped_types(name);
   // A prefix such as "ca" is not meant for these names.
   const bool is_reserved =
       name.starts_with(streams::data_shard_prefix) || name.starts_with(streams::wake_prefix);
@@ -344,6 +359,12 @@ import_route import_routes::route_untyped(const import_source& source,
     found = std::ranges::find_if(source.parts, takes_any_name);
   }
   if (found == source.parts.end()) {
+    // The lists of a missing type have no data of their own, and its entities decide the import.
+    if (const std::optional<sharding::own_name> own = sharding::parse_own_name(name);
+        own && own->has != sharding::own_name::content::data_shard &&
+        !target_->types().contains(new_name(own->type))) {
+      return {};
+    }
     refuse_import("'" + std::string(name) + "' begins with the name_prefix of no type; correct " +
                   "the prefix, or leave such entities out with --skip-names; a dormant type " +
                   "also needs --skip");

@@ -65,7 +65,8 @@ class import_routes {
   }
   /// Each plain journal counts as one.
   [[nodiscard]] std::uint32_t former_parts(const storage_layout& type) const;
-  /// The values of `skip` and `renamed` that neither the archives nor the cluster have.
+  /// The values of `skip` and `renamed` that neither the archives nor the cluster have. Call it
+  /// after all names were routed.
   [[nodiscard]] std::set<std::string> unknown_names() const;
   [[nodiscard]] bool is_skipped(std::string_view type) const;
   [[nodiscard]] std::string new_name(std::string_view former) const;
@@ -89,6 +90,7 @@ class import_routes {
   [[nodiscard]] import_route route_typed(const import_source& source,
                                          const import_source::stored_part& stored,
                                          std::string_view name) const;
+  void note_skipped_types(std::string_view name) const;
   [[nodiscard]] import_route route_untyped(const import_source& source,
                                            std::string_view name) const;
 
@@ -96,6 +98,8 @@ class import_routes {
   std::vector<std::size_t> journals_;
   const import_options* options_;
   std::string system_;
+  // Values of `skip` of which `route` has seen a record, although no manifest lists them.
+  mutable std::set<std::string> unlisted_types_;
   std::map<const storage_layout*, std::size_t> first_parts_;
   std::deque<import_source> sources_;
   std::map<std::pair<const archive_reader*, std::string_view>, const import_source*> by_label_;
