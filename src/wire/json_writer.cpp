@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "casty/wire/json.hpp"
+#include "core/utf8.hpp"
 #include "wire/enum_bytes.hpp"
 #include "wire/json_numbers.hpp"
 
@@ -19,6 +20,17 @@ constexpr unsigned written_depth_max = 512;
 constexpr std::size_t values_a_byte_max = 64;
 
 struct opaque_value {};
+
+bool is_utf8(std::string_view text) noexcept {
+  while (!text.empty()) {
+    const std::size_t length = casty::detail::first_character(text).length;
+    if (length == 0) {
+      return false;
+    }
+    text.remove_prefix(length);
+  }
+  return true;
+}
 
 class json_writer {
  public:
@@ -216,7 +228,12 @@ class json_writer {
     return text;
   }
   void put(std::string_view json) { json_ += json; }
-  void put_text(std::string_view text) { style_.append_text(json_, text); }
+  void put_text(std::string_view text) {
+    if (style_.has_invalid_text != nullptr && !is_utf8(text)) {
+      *style_.has_invalid_text = true;
+    }
+    style_.append_text(json_, text);
+  }
 
   byte_reader from_;
   json_style style_;

@@ -14,6 +14,7 @@ namespace casty::wire {
 struct json_style {
   bool int64_as_text = false;
   void (*append_text)(std::string& to, std::string_view text) = &append_json_text;
+  bool* has_invalid_text = nullptr;  // is set if a text is not UTF-8
 };
 
 /// A struct without names is an array, and a variant without them is its value.

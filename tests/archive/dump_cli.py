@@ -192,7 +192,12 @@ def odd_ids_and_open_erasures_are_marked(service):
     send(b"a\n\xff", "Book", '{"status": "failed"}', "--create")
     send("2", "Forget")
     events = rows_in(end(begin("dump", "bookings", "--events"), error="erasure of '2'"))
-    check([row["key"] for row in events if "key" in row] == ["a%0A%FF"], "the exact id is missing")
+    odd = [row["key"] for row in events if row["key"] != row["id"]]
+    check(odd == ["a%0A%FF"], "the exact id is missing")
+    send(odd[0], "Book", '{"status": "confirmed"}', "--key")
+    end(begin("entity", "bookings", odd[0], "--show"), 1, "has never stored anything")
+    check("confirmed" in end(begin("entity", "--key", "bookings", odd[0], "--show")), "no change")
+    end(begin("entity", "--key", "bookings", "100%", "--show"), 2, "two hexadecimal digits")
     states = rows_in(end(begin("dump", "bookings", "--states")))
     check(all(row["id"] != "2" for row in states), "an erased entity has a state")
 

@@ -68,7 +68,7 @@ TEST_CASE("archive/dump_lines: an earlier version is upcast, and a later one has
   const auto earlier = page_with(stored_value::of(PaidInEuros{2}));
   const auto later = page_with<PaidInEuros>(stored_value::of(Paid{"new", 1}));
 
-  CHECK(earlier.lines == R"({"id":"a","sequence":3,"time":null,"type":"Paid",)"
+  CHECK(earlier.lines == R"({"id":"a","key":"a","sequence":3,"time":null,"type":"Paid",)"
                          R"("value":{"note":"old","cents":200}})"
                          "\n");
   CHECK(earlier.notes.empty());
@@ -88,7 +88,10 @@ TEST_CASE("archive/dump_lines: any bytes give one line of JSON, with the exact i
   const auto page = page_with(stored_value::of(Paid{"\x1b\n\xff", 1}), "\"\n\xfe");
 
   CHECK(page.lines.starts_with("{\"id\":\"\\\"\\n\xEF\xBF\xBD\",\"key\":\"\\\"%0A%FE\","));
-  CHECK(page.lines.ends_with("\"\\u001b\\n\xEF\xBF\xBD\",\"cents\":1}}\n"));
+  CHECK(page.lines.c_str() ==
+        doctest::Contains("\"\\u001b\\n\xEF\xBF\xBD\",\"cents\":1},\"bytes\":\""));
+  CHECK(page.lines.c_str() == doctest::Contains("1b0aff"));
+  CHECK(page.notes.at(0).c_str() == doctest::Contains("not UTF-8"));
 }
 
 TEST_CASE("archive/dump_lines: a value without a JSON form has its bytes") {

@@ -8,6 +8,7 @@
 
 #include "casty/core/version.hpp"
 #include "help_texts.hpp"
+#include "observe/query.hpp"
 
 namespace tool {
 
@@ -63,10 +64,21 @@ class parser {
     if (!has_command_) {
       throw usage_error("a command is missing" + hint());
     }
+    if (is_id_encoded_) {
+      decode_id();
+    }
     return result_;
   }
 
  private:
+  void decode_id() {
+    try {
+      result_.id = casty::observe::percent_decoded(result_.id);
+    } catch (const casty::observe::query_failure&) {
+      throw usage_error("with --key, each % in the ID needs two hexadecimal digits" + hint());
+    }
+  }
+
   static void print(const std::string& text) {
     if (std::fputs(text.c_str(), stdout) < 0 || std::fflush(stdout) != 0) {
       throw std::runtime_error("cannot write to the standard output");
@@ -135,6 +147,7 @@ class parser {
     entity.add_flag("--create", result_.may_create)->needs(send);
     entity.add_flag("--show", result_.shows_data)->excludes(erase, work, retry, drop, send);
     entity.add_flag("--yes", result_.is_confirmed);
+    entity.add_flag("--key", is_id_encoded_);
     add_text(add_command(program_, "entities", command::entities), "TYPE", result_.type)
         ->required();
     CLI::App& dump = add_command(program_, "dump", command::dump);
@@ -152,7 +165,9 @@ class parser {
       return added;
     };
     add("entities", command::journal_entities);
-    add("events", command::journal_events).add_option("ID", result_.id)->required();
+    CLI::App& events = add("events", command::journal_events);
+    events.add_option("ID", result_.id)->required();
+    events.add_flag("--key", is_id_encoded_);
     add("tail", command::journal_tail).add_option("-n", result_.count)->check(CLI::Range(1, 1000));
     add("check", command::journal_check);
     add_text(add_change(group, "accept-loss", command::journal_accept_loss), "--file", result_.path)
@@ -216,6 +231,7 @@ class parser {
   CLI::App program_{"", "casty"};
   arguments result_;
   bool has_command_ = false;
+  bool is_id_encoded_ = false;  // --key
 };
 
 }  // namespace
