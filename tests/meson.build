@@ -1613,5 +1613,7 @@ test(
   suite: 'net',
 )
 test('tidy refuses bad trees', python, args: files('support/tidy_test.py'), suite: 'tidy', timeout: 180)
+test('lists of the manual', python, args: [files('../tools/site/lists.py'), '--check'], depends: source_path, suite: 'tidy', timeout: 180)
+test('lists refuses unreadable code', python, args: files('site/lists_test.py'), suite: 'tidy', timeout: 180)
 test('must_not_compile refuses bad programs', python, args: [files('support/must_not_compile_test.py'), cpp.cmd_array()], suite: 'tidy')
 test('readme', python, args: [files('support/readme.py'), meson.project_source_root(), cpp.cmd_array()], suite: 'tidy')
