@@ -31,6 +31,7 @@ from observed_programs import (  # noqa: E402
 
 RULES = ROOT / "tools/monitoring/alerts.yml"
 DASHBOARD = ROOT / "tools/monitoring/dashboard.json"
+METRICS_LIST = ROOT / "docs/reference/metrics-list.md"
 
 
 class Page(Troubles, ObserverTest):
@@ -221,6 +222,17 @@ class Prometheus(ObserverTest):
         self.addCleanup(server.kill)
         return port
 
+    def check_listed(self, metrics):
+        """The generated list has each served metric, with its kind, labels and help text."""
+        rows = METRICS_LIST.read_text().replace("\\", "").replace("| |", "|  |").splitlines()
+        families = re.findall(r"^# HELP (\w+) (.*)\n# TYPE \1 (\w+)\n((?:\w.*\n)+)", metrics, re.M)
+        self.assertEqual(len(families), metrics.count("\n# TYPE "))
+        for name, help_text, kind, samples in families:
+            for sample in samples.splitlines():
+                labels = re.findall(r'(\w+)="(?:\\.|[^"\\])*"', sample)
+                cell = ", ".join(f"`{each}`" for each in labels if each != "le")
+                self.assertIn(f"| `{name}` | {kind} | {cell} | {help_text} |", rows)
+
     def test_the_metrics_serve_the_rules_and_the_dashboard(self):
         [node] = self.start_nodes(1)
         for command, text in (("load", 10), ("data", "jobs"), ("fail", "x"), ("save", "a")):
@@ -231,9 +243,7 @@ class Prometheus(ObserverTest):
         subprocess.run(["promtool", "check", "metrics"], input=metrics, text=True, check=True)
         subprocess.run(["promtool", "check", "rules", RULES], check=True)
         known = set(re.findall(r"^casty_\w+", metrics, re.MULTILINE))
-        manual = (ROOT / "docs/metrics.md").read_text()
-        for name in re.findall(r"^# TYPE casty_(\w+)", metrics, re.MULTILINE):
-            self.assertIn(f"`{name}`", manual)
+        self.check_listed(metrics)
         # Only a node with performers has metrics of calls, so call_runner_processes.py checks them.
         # Those of certificates need TLS: see client_credentials.cpp.
         # Those of a gateway are checked in http/behind_nginx.py.
