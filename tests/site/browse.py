@@ -104,7 +104,7 @@ class InChromium(unittest.TestCase):
 
     def test_a_search_finds_a_metric_by_its_whole_name(self) -> None:
         self.open("index.html")
-        self.assertIn("docs/metrics.html#all-metrics", self.search("casty_dead_letters_total"))
+        self.assertIn("docs/reference/metrics-list.html", self.search("casty_dead_letters_total"))
 
     def test_the_arrow_keys_select_a_result(self) -> None:
         self.open("index.html")
