@@ -1,5 +1,5 @@
 /// @file
-/// The steps of docs/postgresql.md that turn passwords on and change them.
+/// The steps of docs/reference/postgresql.md that turn passwords on and change them.
 #pragma once
 
 #include <cstdlib>
