@@ -16,10 +16,7 @@ struct Account : casty::protocol<Deposit, GetBalance> {};
 
 casty::behavior<Account> bank_account(std::int64_t balance = 0) {
   return behaviors::receive<Account>([=](Deposit m) { return bank_account(balance + m.cents); },
-                                     [=](const GetBalance& m) {
-                                       m.reply_to.tell(balance);
-                                       return behaviors::same;
-                                     });
+                                     [=](const GetBalance&) { return balance; });
 }
 
 void run(casty::actor_system& system) {

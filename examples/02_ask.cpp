@@ -21,21 +21,22 @@ struct GetBalance {
 
 struct Account : casty::protocol<Deposit, Withdraw, GetBalance> {};
 
-behavior<Account> bank_account(std::int64_t balance = 0) {
-  return behaviors::receive<Account>(
-      [=](Deposit m) { return bank_account(balance + m.cents); },
-      [=](const Withdraw& m) -> behavior<Account> {  // different result types need a declared one
-        if (m.cents > balance) {
-          m.reply_to.tell("insufficient funds (balance=" + std::to_string(balance) + ")");
-          return behaviors::same;
+struct Books {
+  std::int64_t balance = 0;
+};
+
+behavior<Account> bank_account() {
+  return behaviors::with_state<Account>(
+      Books{},  // the first state
+      [](Books& books, Deposit m) { books.balance += m.cents; },
+      [](Books& books, const Withdraw& m) -> std::string {
+        if (m.cents > books.balance) {
+          return "insufficient funds (balance=" + std::to_string(books.balance) + ")";
         }
-        m.reply_to.tell("ok");
-        return bank_account(balance - m.cents);
+        books.balance -= m.cents;
+        return "ok";
       },
-      [=](const GetBalance& m) {
-        m.reply_to.tell(balance);
-        return behaviors::same;
-      });
+      [](const Books& books, const GetBalance&) { return books.balance; });
 }
 
 void run(casty::actor_system& system) {

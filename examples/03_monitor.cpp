@@ -21,16 +21,19 @@ struct Open {
 };
 struct Account : casty::protocol<Deposit, GetBalance, Open> {};
 
+struct Books {
+  int balance;
+};
+
 behavior<Account> bank_account(int balance) {
-  return behaviors::receive<Account>([=](Deposit m) { return bank_account(balance + m.cents); },
-                                     [=](const GetBalance& m) {
-                                       m.reply_to.tell(balance);
-                                       return behaviors::same;
-                                     },
-                                     [=](const Open& m) {
-                                       m.reply_to.tell(m.owner + " opened");
-                                       return bank_account(m.cents);
-                                     });
+  return behaviors::with_state<Account>(
+      Books{balance},  // the first state
+      [](Books& books, Deposit m) { books.balance += m.cents; },
+      [](const Books& books, const GetBalance&) { return books.balance; },
+      [](Books& books, const Open& m) {
+        books.balance = m.cents;
+        return m.owner + " opened";
+      });
 }
 
 struct CheckByReply {
@@ -53,7 +56,6 @@ behavior<Monitor> monitor(int checks = 0) {
       // 1. A ref to this actor as reply_to: the reply is an ordinary message.
       [](casty::actor_context<Monitor>& ctx, const CheckByReply& m) {
         m.account.tell(GetBalance{ctx.self()});
-        return behaviors::same;
       },
       [=](int balance) {
         std::printf("1 balance %d\n", balance);
@@ -64,7 +66,6 @@ behavior<Monitor> monitor(int checks = 0) {
         ctx.pipe_to_self(ctx.template ask<GetBalance>(m.account), [](casty::result<int> r) {
           return Seen{"balance " + std::to_string(r.value_or(-1))};
         });
-        return behaviors::same;
       },
       [=](Seen m) {
         std::printf("2 %s\n", m.text.c_str());

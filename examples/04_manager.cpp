@@ -29,7 +29,6 @@ behavior<Worker> worker(std::string name) {
   return behaviors::receive<Worker>(
       [=](const Task& m) {
         std::printf("[%s] working on: %s\n", name.c_str(), m.description.c_str());
-        return behaviors::same;
       },
       [](Quit) { return behaviors::stopped; });
 }
@@ -48,22 +47,16 @@ behavior<Manager> manager() {
         ctx.watch(ref);  // requires casty::terminated in the protocol
         workers.by_name.emplace(m.name, ref);
         workers.names.emplace(ref, m.name);
-        return behaviors::same;
       },
       [](const Workers& workers, const Assign& m) {
         if (auto found = workers.by_name.find(m.worker); found != workers.by_name.end())
           found->second.tell<Task>(m.task);
-        return behaviors::same;
       },
-      [](const Workers& workers, const Dismiss& m) {
-        workers.by_name.at(m.worker).tell(Quit{});
-        return behaviors::same;
-      },
+      [](const Workers& workers, const Dismiss& m) { workers.by_name.at(m.worker).tell(Quit{}); },
       [](auto& ctx, Workers& workers, casty::terminated const& m) {
         ctx.log().info("worker stopped", {{"path", m.ref.path()}});
         workers.by_name.erase(workers.names.at(m.ref));
         workers.names.erase(m.ref);
-        return behaviors::same;
       });
 }
 // end of part

@@ -38,10 +38,7 @@ behavior<Cart> checked_out();
 behavior<Cart> empty_cart() {
   return behaviors::receive<Cart>(
       [](const AddItem& m) { return active_cart({{m.item.name, m.item}}); },
-      [](const GetTotal& m) {
-        m.reply_to.tell(0.0);
-        return behaviors::same;
-      },
+      [](const GetTotal&) { return 0.0; },
       behaviors::ignore<Checkout>);  // dropped on purpose: the ask fails with no_reply
 }
 // end of part
@@ -56,29 +53,20 @@ double total(const Items& items) {
 behavior<Cart> active_cart(Items items) {
   return behaviors::with_state<Cart>(
       std::move(items),
-      [](Items& cart, const AddItem& m) {
-        cart.insert_or_assign(m.item.name, m.item);
-        return behaviors::same;
-      },
+      [](Items& cart, const AddItem& m) { cart.insert_or_assign(m.item.name, m.item); },
       [](const Items& cart, const Checkout& m) {
         Receipt receipt{{}, total(cart)};
         for (auto const& [name, item] : cart)
           receipt.items.push_back(item);
-        m.reply_to.tell(std::move(receipt));
+        m.reply_to.tell(std::move(receipt));  // the result is the next behavior, so reply here
         return checked_out();
       },
-      [](const Items& cart, const GetTotal& m) {
-        m.reply_to.tell(total(cart));
-        return behaviors::same;
-      });
+      [](const Items& cart, const GetTotal&) { return total(cart); });
 }
 
 behavior<Cart> checked_out() {
   return behaviors::receive<Cart>(
-      [](const GetTotal& m) {
-        m.reply_to.tell(0.0);
-        return behaviors::same;
-      },
+      [](const GetTotal&) { return 0.0; },                         // the reply
       behaviors::otherwise([] { return behaviors::unhandled; }));  // all other messages
 }
 

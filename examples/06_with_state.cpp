@@ -1,8 +1,7 @@
-// Three ways to change the state of an actor.
+// A state that the handlers of an actor share, and change in place.
 #include <cstdio>
 #include <map>
 #include <string>
-#include <utility>
 
 #include "casty/actor.hpp"
 
@@ -18,22 +17,17 @@ struct Get {
 };
 struct Clear {};
 struct Store : casty::protocol<Put, Get, Clear> {};
-using Entries = std::map<std::string, int>;
 
 // part: a shared state
-casty::behavior<Store> store(Entries entries = {}) {
+using Entries = std::map<std::string, int>;
+
+casty::behavior<Store> store() {
   return behaviors::with_state<Store>(
-      std::move(entries),
-      [](Entries& state, const Put& m) {
-        state[m.key] = m.value;
-        return behaviors::same;
-      },  // 1. change it in place
-      [](const Entries& state, const Get& m) {
-        m.reply_to.tell(state.at(m.key));
-        return behaviors::same;
-      },
-      [](Entries&, Clear) { return Entries{}; });  // 2. return the next state
-}  // 3. return a new behavior: `return store(next)`
+      Entries{},  // the first state
+      [](Entries& entries, const Put& m) { entries[m.key] = m.value; },
+      [](Entries& entries, Clear) { entries.clear(); },
+      [](const Entries& entries, const Get& m) { return entries.at(m.key); });  // the reply
+}
 // end of part
 
 void run(casty::actor_system& system) {

@@ -27,7 +27,6 @@ struct Pinger : casty::protocol<Pong> {};
 casty::behavior<Ponger> ponger() {
   return behaviors::receive<Ponger>([](casty::actor_context<Ponger>& ctx, const Ping& m) {
     m.from.tell(Pong{ctx.self(), m.left});
-    return behaviors::same;
   });
 }
 casty::behavior<Pinger> pinger() {
@@ -59,21 +58,14 @@ struct Shapes : casty::protocol<First, Middle, Load> {};
 
 // 3. Handlers can be functions. They take the message by value, by const& or by &&, with or without
 //    the context.
-casty::outcome first(const First& m) {
-  m.reply_to.tell(m.n);
-  return behaviors::same;
-}
+int first(const First& m) { return m.n; }
 casty::behavior<Shapes> shapes() {
   return behaviors::receive<Shapes>(
       &first,
-      [](casty::actor_context<Shapes>&, Middle m) {
-        m.reply_to.tell(m.n + static_cast<int>(m.text.size()));
-        return behaviors::same;
-      },
+      [](casty::actor_context<Shapes>&, Middle m) { return m.n + static_cast<int>(m.text.size()); },
       [](Load&& m) {
         *m.value += 1;
-        m.reply_to.tell(std::move(m.value));
-        return behaviors::same;
+        return std::move(m.value);
       });
 }
 

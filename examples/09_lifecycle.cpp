@@ -17,10 +17,7 @@ struct Query {
 // part: hooks
 behavior<Query> connection() {
   return behaviors::with_lifecycle(
-      behaviors::receive<Query>([](const Query& m) {
-        std::printf("query %d\n", m.number);
-        return behaviors::same;
-      }),
+      behaviors::receive<Query>([](const Query& m) { std::printf("query %d\n", m.number); }),
       {.pre_start = [] { std::puts("connected"); }, .post_stop = [] { std::puts("closed"); }});
 }
 // end of part
@@ -33,7 +30,6 @@ behavior<Query> database() {
         throw std::invalid_argument("a negative query");
       }
       line.tell(m);
-      return behaviors::same;
     });
   });
   return behaviors::with_lifecycle(
@@ -63,10 +59,7 @@ behavior<Client> client() {
     const auto line = ctx.spawn(connection(), "connection");
     ctx.watch(line);
     return behaviors::receive<Client>(
-        [line](auto& own, Reconnect) {
-          own.stop(line);
-          return behaviors::same;
-        },
+        [line](auto& own, Reconnect) { own.stop(line); },
         [](const casty::terminated&) { return client(); });  // the name is free again
   });
 }

@@ -15,8 +15,8 @@ struct Worker : casty::protocol<Work, Fail, Odd> {};
 
 behavior<Worker> worker() {
   return behaviors::supervise(
-      behaviors::receive<Worker>([](Work) { return behaviors::same; },
-                                 [](Fail) -> casty::outcome { throw std::runtime_error("broken"); },
+      behaviors::receive<Worker>([](Work) {},  // succeeds
+                                 [](Fail) { throw std::runtime_error("broken"); },
                                  [](Odd) { return behaviors::unhandled; }),
       casty::one_for_one_strategy{});
 }
@@ -31,10 +31,7 @@ struct Audit : casty::protocol<casty::dead_letter, HowMany> {};
 behavior<Audit> audit(int letters = 0) {
   return behaviors::receive<Audit>(
       [=](const casty::dead_letter&) { return audit(letters + 1); },  // the next behavior
-      [=](const HowMany& m) {
-        m.reply_to.tell(letters);
-        return behaviors::same;
-      });
+      [=](const HowMany&) { return letters; });
 }
 // end of part
 

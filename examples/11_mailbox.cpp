@@ -13,10 +13,7 @@ struct Print {
 };
 
 behavior<Print> printer() {
-  return behaviors::receive<Print>([](const Print& m) {
-    std::printf("%d\n", m.number);
-    return behaviors::same;
-  });
+  return behaviors::receive<Print>([](const Print& m) { std::printf("%d\n", m.number); });
 }
 
 // Sends more messages than the mailbox can hold, and waits when it is full.
@@ -26,11 +23,10 @@ struct Flood {
 
 // part: waiting for capacity
 behavior<Flood> flooder() {
-  return behaviors::receive<Flood>([](const Flood& m) -> casty::task<behavior<Flood>> {
+  return behaviors::receive<Flood>([](const Flood& m) -> casty::task<void> {
     for (int number = 10; number < 15; ++number) {
       co_await m.to.send<Print>(number);
     }
-    co_return behaviors::same;
   });
 }
 // end of part
@@ -49,7 +45,6 @@ behavior<Hurry> hurried() {
       child.tell<Print>(number);
     }
     std::printf("try_tell: %d\n", child.try_tell(Print{4}) ? 1 : 0);
-    return behaviors::same;
   });
 }
 // end of part
@@ -84,12 +79,8 @@ behavior<Spooler> spooler() {
       [](Context& ctx, bool& is_busy, Printed) {
         is_busy = false;
         ctx.unstash(1);
-        return behaviors::same;
       },
-      [](bool& is_busy, Report) {
-        std::puts(is_busy ? "busy" : "idle");
-        return behaviors::same;
-      });
+      [](bool& is_busy, Report) { std::puts(is_busy ? "busy" : "idle"); });
 }
 // end of part
 

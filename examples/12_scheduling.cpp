@@ -26,11 +26,10 @@ casty::behavior<Counter> counter() {
           state.waiting->tell(state.reports);
           state.waiting.reset();
         }
-        return behaviors::same;
       },
       [](Counting& state, const AfterThree& m) {
-        state.waiting = m.reply_to;  // replies later
-        return behaviors::same;
+        state.waiting = m.reply_to;
+        return behaviors::same;  // the reply comes later
       });
 }
 
@@ -54,13 +53,12 @@ casty::behavior<Sleeper> sleeper() {
         nights.asker = m.reply_to;
         ctx.timers().every("wake", Alarm{}, 2ms);
         ctx.set_receive_timeout(50ms, Idle{});
-        return behaviors::same;
+        return behaviors::same;  // the reply comes later
       },
       [](casty::actor_context<Sleeper>& ctx, Nights& nights, Alarm) {
         if (++nights.woken == 3) {
           ctx.timers().cancel("wake");
         }
-        return behaviors::same;
       },
       [](Nights& nights, Idle) {
         nights.asker->tell(nights.woken);

@@ -37,7 +37,6 @@ casty::behavior<Order> orders() {
       throw std::invalid_argument("no such order");
     }
     std::printf("%s took %d\n", ctx.self().path().c_str(), m.number);
-    return behaviors::same;
   });
 }
 
@@ -53,7 +52,6 @@ casty::behavior<Hire> manager() {
       child.tell<Order>(number);
     }
     child.tell<Order>(-1);
-    return behaviors::same;
   });
 }
 

@@ -17,12 +17,9 @@ struct Resize {
 struct Retire {};
 struct Resizer : casty::protocol<Resize, Retire> {};
 
-casty::behavior<Resizer> resizer(unsigned number, int done = 0) {
+casty::behavior<Resizer> resizer(unsigned number) {
   return behaviors::receive<Resizer>(
-      [=](const Resize& m) {
-        m.reply_to.tell(m.image + " by " + std::to_string(number));
-        return resizer(number, done + 1);
-      },
+      [=](const Resize& m) { return m.image + " by " + std::to_string(number); },
       [](Retire) { return behaviors::stopped; });
 }
 
@@ -53,7 +50,6 @@ const casty::service_key<Resizer> resizing("resizing");
 casty::behavior<casty::listing<Resizer>> observer() {
   return behaviors::receive<casty::listing<Resizer>>([](const casty::listing<Resizer>& listing) {
     std::printf("%u for %s\n", listing.size(), std::string(listing.key().name()).c_str());
-    return behaviors::same;
   });
 }
 

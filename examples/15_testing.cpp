@@ -37,14 +37,8 @@ casty::behavior<Account> account(casty::actor_ref<Statement> owner, std::int64_t
         ctx.timers().once("report", Report{}, 1min);
         return account(owner, balance + m.cents);
       },
-      [=](const GetBalance& m) {
-        m.reply_to.tell(balance);
-        return behaviors::same;
-      },
-      [=](Report) {
-        owner.tell(Statement{balance});
-        return behaviors::same;
-      });
+      [=](const GetBalance&) { return balance; },  // the reply
+      [=](Report) { owner.tell(Statement{balance}); });
 }
 // end of part
 
@@ -88,10 +82,7 @@ void a_failure() {
 
 // part: many interleavings
 casty::behavior<Deposit> teller(casty::actor_ref<Account> account) {
-  return behaviors::receive<Deposit>([=](Deposit m) {
-    account.tell(m);
-    return behaviors::same;
-  });
+  return behaviors::receive<Deposit>([=](Deposit m) { account.tell(m); });
 }
 
 void many_interleavings() {

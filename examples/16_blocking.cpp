@@ -12,10 +12,8 @@ struct Lookup {
 };
 
 casty::behavior<Lookup> dictionary() {
-  return behaviors::receive<Lookup>([](const Lookup& m) {
-    m.reply_to.tell(static_cast<int>(m.word.size()));
-    return behaviors::same;
-  });
+  return behaviors::receive<Lookup>(
+      [](const Lookup& m) { return static_cast<int>(m.word.size()); });
 }
 
 // part: an actor that blocks
@@ -27,9 +25,7 @@ struct Import {
 // Blocks its thread until a reply arrives.
 casty::behavior<Import> importer(casty::actor_ref<Lookup> words) {
   return behaviors::receive<Import>([=](casty::actor_context<Import>& ctx, const Import& m) {
-    const int length = ctx.system().ask<Lookup>(words, m.line).get();
-    m.reply_to.tell(length);
-    return behaviors::same;
+    return ctx.system().ask<Lookup>(words, m.line).get();
   });
 }
 

@@ -35,15 +35,8 @@ struct Player : casty::protocol<Ping, Hello> {};
 
 // Replies to the ref in the message, which refers to an actor of the other process.
 behavior<Player> player() {
-  return behaviors::receive<Player>(
-      [](const Ping& m) {
-        m.answer_to.tell(Pong{m.number});
-        return behaviors::same;
-      },
-      [](const Hello& m) {
-        m.reply_to.tell("hello " + m.name);
-        return behaviors::same;
-      });
+  return behaviors::receive<Player>([](const Ping& m) { m.answer_to.tell(Pong{m.number}); },
+                                    [](const Hello& m) { return "hello " + m.name; });
 }
 
 struct Play {
@@ -64,7 +57,7 @@ behavior<Challenger> challenger(actor_ref<Player> other) {
       [=](casty::actor_context<Challenger>& ctx, Game& game, const Play& m) {
         game = {m.rounds, 0, m.reply_to};
         other.tell(Ping{0, ctx.self()});
-        return behaviors::same;
+        return behaviors::same;  // the reply comes later
       },
       [=](casty::actor_context<Challenger>& ctx, Game& game, Pong) {
         if (++game.played == game.rounds) {
@@ -72,7 +65,6 @@ behavior<Challenger> challenger(actor_ref<Player> other) {
         } else {
           other.tell(Ping{game.played, ctx.self()});
         }
-        return behaviors::same;
       });
 }
 

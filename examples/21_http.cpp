@@ -22,11 +22,9 @@ struct GetPrice {
 // Finding a price takes 200 ms. Meanwhile the actor waits, but its thread does not.
 casty::behavior<GetPrice> price_finder() {
   return behaviors::receive<GetPrice>(
-      [](casty::actor_context<GetPrice>& ctx,
-         const GetPrice& m) -> casty::task<casty::behavior<GetPrice>> {
+      [](casty::actor_context<GetPrice>& ctx, const GetPrice& m) -> casty::task<std::string> {
         co_await ctx.sleep(casty::duration::milliseconds(200));
-        m.reply_to.tell(m.item + " costs " + std::to_string(m.item.size()));
-        co_return behaviors::same;
+        co_return m.item + " costs " + std::to_string(m.item.size());
       });
 }
 

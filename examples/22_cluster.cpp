@@ -23,10 +23,8 @@ struct Greet {
 };
 
 casty::behavior<Greet> greeter(std::string role) {
-  return behaviors::receive<Greet>([role](const Greet& m) {
-    m.reply_to.tell("hello " + m.name + ", this is " + role);
-    return behaviors::same;
-  });
+  return behaviors::receive<Greet>(
+      [role](const Greet& m) { return "hello " + m.name + ", this is " + role; });
 }
 
 constexpr std::array<const char*, 3> roles{"one", "two", "three"};

@@ -24,10 +24,7 @@ struct Translate {
 const casty::service_key<Translate> translators("translators");
 
 casty::behavior<Translate> translator(std::string word) {
-  return behaviors::receive<Translate>([word](const Translate& m) {
-    m.reply_to.tell(word);
-    return behaviors::same;
-  });
+  return behaviors::receive<Translate>([word](const Translate&) { return word; });
 }
 
 // Completes the promise when the listing contains actors of all nodes.
@@ -50,8 +47,7 @@ struct Announcement {
 
 casty::behavior<Announcement> listener(std::size_t node) {
   return behaviors::receive<Announcement>([node](const Announcement& m) {
-    m.reply_to.tell("node " + std::to_string(node) + " has heard: " + m.text);
-    return behaviors::same;
+    return "node " + std::to_string(node) + " has heard: " + m.text;
   });
 }
 

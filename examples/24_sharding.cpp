@@ -22,18 +22,15 @@ struct GetBalance {
 };
 struct Account : casty::protocol<Deposit, GetBalance> {};
 
+struct Books {
+  std::int64_t balance = 0;
+};
+
 casty::behavior<Account> account() {
   return behaviors::with_state<Account>(
-      std::int64_t{0},
-      [](std::int64_t& balance, const Deposit& m) {
-        balance += m.cents;
-        m.reply_to.tell(balance);
-        return behaviors::same;
-      },
-      [](const std::int64_t& balance, const GetBalance& m) {
-        m.reply_to.tell(balance);
-        return behaviors::same;
-      });
+      Books{},  // the first state
+      [](Books& books, const Deposit& m) { return books.balance += m.cents; },
+      [](const Books& books, const GetBalance&) { return books.balance; });
 }
 
 // part: accounts

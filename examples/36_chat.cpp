@@ -20,18 +20,9 @@ void show(const std::string& text);
 
 casty::behavior<Screen> screen() {
   return behaviors::receive<Screen>(
-      [](const Line& line) {
-        show(line.author + ": " + line.text);
-        return behaviors::same;
-      },
-      [](const SubjectChanged& subject) {
-        show("subject: " + subject.value.value_or("none"));
-        return behaviors::same;
-      },
-      [](const casty::messages_missed& gap) {
-        show("(a gap in " + gap.name + ")");
-        return behaviors::same;
-      });
+      [](const Line& line) { show(line.author + ": " + line.text); },
+      [](const SubjectChanged& subject) { show("subject: " + subject.value.value_or("none")); },
+      [](const casty::messages_missed& gap) { show("(a gap in " + gap.name + ")"); });
 }
 // end of part
 

@@ -32,11 +32,11 @@ casty::task<casty::behavior<Write>> write_rows(Write m) {
 
 // A child writes, so the table can take its next message.
 casty::behavior<Export> table() {
-  return behaviors::receive<Export>([](casty::actor_context<Export>& ctx, const Export& m) {
+  return behaviors::receive<Export>([](casty::actor_context<Export>& ctx, const Export&) {
     auto rows = casty::open_sink<Row>(ctx);
-    m.reply_to.tell(rows.source());
+    casty::source<Row> source = rows.source();
     ctx.spawn(behaviors::receive<Write>(&write_rows)).tell(Write{std::move(rows)});
-    return behaviors::same;
+    return source;
   });
 }
 // end of part

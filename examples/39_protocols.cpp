@@ -27,22 +27,19 @@ struct Account : casty::joined<Payments, GetBalance> {};
 // end of part
 
 // part: the behavior
+struct Books {
+  long balance = 0;
+};
+
 casty::behavior<Account> account() {
   return behaviors::with_state<Account>(
-      0L,
-      [](const long& balance, const GetBalance& m) {
-        m.reply_to.tell(balance);
-        return behaviors::same;
-      },
-      [](long& balance, const Deposit& m) {
-        balance += m.cents;
-        return behaviors::same;
-      },
-      [](long& balance, const Withdraw& m) {
-        const bool is_covered = m.cents <= balance;
-        balance -= is_covered ? m.cents : 0;
-        m.reply_to.tell(is_covered);
-        return behaviors::same;
+      Books{},  // the first state
+      [](const Books& books, const GetBalance&) { return books.balance; },
+      [](Books& books, const Deposit& m) { books.balance += m.cents; },
+      [](Books& books, const Withdraw& m) {
+        const bool is_covered = m.cents <= books.balance;
+        books.balance -= is_covered ? m.cents : 0;
+        return is_covered;
       });
 }
 // end of part

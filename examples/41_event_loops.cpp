@@ -33,7 +33,6 @@ casty::behavior<Count> countdown(const std::function<void()>& on_zero) {
       std::printf("%d, ", m.left);
       ctx.timers().once("next", Count{m.left - 1}, 5ms);
     }
-    return behaviors::same;
   });
 }
 

@@ -14,8 +14,5 @@ struct Counter : casty::protocol<Enter, GetTotal> {};
 inline casty::behavior<Counter> counter(int total = 0) {
   return casty::behaviors::receive<Counter>(
       [=](Enter m) { return counter(total + m.people); },  // the next behavior
-      [=](const GetTotal& m) {
-        m.reply_to.tell(total);
-        return casty::behaviors::same;
-      });
+      [=](const GetTotal&) { return total; });             // the reply
 }
