@@ -12,7 +12,6 @@
 #include <thread>
 
 #include "casty/ddata.hpp"
-#include "casty/persistence/sqlite_journal.hpp"
 
 #include "three_processes.hpp"
 
@@ -28,8 +27,8 @@ using Jobs = casty::distributed_queue<Job>;
 void render(const Job& job, int page);
 
 // part: queue
-Jobs open_jobs(casty::clustered_actor_system& node, const std::string& path) {
-  const auto data = node.distributed(casty::sqlite_journal(path));
+Jobs open_jobs(casty::clustered_actor_system& node) {
+  const auto data = node.distributed();  // in the storage of the node
   return data.queue<Job>("documents", {.capacity = 100, .reserve_for = 30s, .attempts_max = 3});
 }
 // end of part
@@ -118,7 +117,7 @@ void produce(const Jobs& jobs) {
 }
 
 void produce_and_serve(casty::clustered_actor_system& node, pid_t other_consumer) {
-  const Jobs jobs = open_jobs(node, "first.db");
+  const Jobs jobs = open_jobs(node);
   node.distributed().barrier("opened").arrive(3).get();
   submit(jobs, {"report.pdf", 2});
   node.distributed().barrier("reserved").arrive(2).get();
@@ -133,7 +132,7 @@ void produce_and_serve(casty::clustered_actor_system& node, pid_t other_consumer
 }
 
 void reserve_and_hang(casty::clustered_actor_system& node) {
-  const Jobs jobs = open_jobs(node, "second.db");
+  const Jobs jobs = open_jobs(node);
   node.distributed().barrier("opened").arrive(3).get();
   const auto job = jobs.reserve(1min).get();
   node.distributed().barrier("reserved").arrive(2).get();
@@ -141,7 +140,7 @@ void reserve_and_hang(casty::clustered_actor_system& node) {
 }
 
 void keep_copies(casty::clustered_actor_system& node) {
-  open_jobs(node, "third.db");
+  open_jobs(node);
   node.distributed().barrier("opened").arrive(3).get();
 }
 
@@ -149,7 +148,8 @@ int main() {
   const auto folder = std::filesystem::temp_directory_path() / ("jobs-" + std::to_string(getpid()));
   std::filesystem::create_directory(folder);
   std::filesystem::current_path(folder);
-  const int status = run_three_processes(produce_and_serve, reserve_and_hang, keep_copies);
+  const int status =
+      run_three_processes(produce_and_serve, reserve_and_hang, keep_copies, Storage::sqlite);
   std::filesystem::remove_all(folder);
   return status;
 }
