@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 namespace behaviors = casty::behaviors;
 namespace simulation = casty::simulation;
 
-// The bank is an event-sourced actor. If `is_careful` is false, it counts repeated deposits again.
+// The bank is an entity. If `is_careful` is false, it counts repeated deposits again.
 struct Deposited {
   std::uint64_t number;
   std::int64_t cents;
@@ -27,31 +27,27 @@ struct GetBalance {
   casty::reply_to<std::int64_t> reply_to;
 };
 struct Bank : casty::protocol<Deposit, GetBalance> {};
-struct BankEvent : casty::protocol<Deposited> {};
 struct BankState {
   std::uint64_t last = 0;
   std::int64_t balance = 0;
 };
 
-casty::behavior<Bank> bank(casty::journal journal, bool is_careful) {
-  return behaviors::event_sourced(casty::event_sourcing{
-      .entity_id = "bank",
-      .journal = journal,
-      .initial_state = BankState{},
-      .on_event = casty::on_event<BankEvent>(
-          [](BankState s, Deposited e) { return BankState{e.number, s.balance + e.cents}; }),
-      .on_command = casty::on_command<Bank>(
-          [=](const BankState& s, const Deposit& m) -> casty::effect<BankEvent> {
-            m.reply_to.tell(m.number);  // sent when the event is durable
-            if (is_careful && m.number <= s.last) {
-              return behaviors::same;
-            }
-            return behaviors::persisted(Deposited{m.number, m.cents});
-          },
-          [](const BankState& s, const GetBalance& m) {
-            m.reply_to.tell(s.balance);
-            return behaviors::same;
-          })});
+casty::behavior<Bank> bank(const casty::journal& journal, bool is_careful) {
+  const auto deposited = [](BankState& s, Deposited e) {
+    s.last = e.number;
+    s.balance += e.cents;
+  };
+  using context = casty::entity_context<Bank, Deposited>;
+  const auto deposit = [is_careful](context& ctx, const BankState& s, const Deposit& m) {
+    if (!is_careful || m.number > s.last) {
+      ctx.persist(Deposited{m.number, m.cents});
+    }
+    return m.number;  // sent when the event is stored
+  };
+  const auto balance = [](const BankState& s, const GetBalance&) { return s.balance; };
+  return behaviors::entity(BankState{}, casty::on_event<Deposited>(deposited),
+                           casty::on_command<Bank>(deposit, balance))
+      .stored_in(journal, "bank");
 }
 
 // The expected balance. The test keeps it outside of the nodes.
@@ -65,9 +61,8 @@ struct Next {};
 struct Teller : casty::protocol<Next> {};
 
 casty::behavior<Teller> teller(casty::clustered_actor_system& system, Books& books) {
-  return behaviors::receive<Teller>([&system, &books](
-                                        casty::actor_context<Teller>& ctx,
-                                        Next) -> casty::task<casty::behavior<Teller>> {
+  return behaviors::receive<Teller>([&system, &books](casty::actor_context<Teller>& ctx,
+                                                      Next) -> casty::task<void> {
     const auto found =
         co_await system.lookup<Bank>("/user/bank", simulation::address_of(0)).within(1s).outcome();
     if (found) {
@@ -81,7 +76,6 @@ casty::behavior<Teller> teller(casty::clustered_actor_system& system, Books& boo
       }
     }
     ctx.timers().once("next", Next{}, 50ms);
-    co_return behaviors::same;
   });
 }
 
@@ -102,7 +96,8 @@ void check(bool is_careful) {
     c.run();  // 30 s with random faults
 
     const std::uint64_t deposits_before = books.deposits;
-    c.eventually("it goes on", [&] { return books.deposits > deposits_before + 5; }, 20s);
+    c.eventually(
+        "it goes on", [&] { return books.deposits > deposits_before + 5; }, 20s);
     c[1].stop();
     const auto bank = c[0].system().lookup<Bank>("/user/bank", c[0].address()).get();
     const auto more = c[0].system().ask<GetBalance>(bank).get() - books.cents;
