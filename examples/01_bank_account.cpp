@@ -1,5 +1,4 @@
-// Functional style: the behavior captures the balance, and each change returns a new behavior.
-#include <cstdint>
+// A bank account. Its behavior captures the balance, and each deposit returns a new behavior.
 #include <cstdio>
 
 #include "casty/actor.hpp"
@@ -7,23 +6,24 @@
 namespace behaviors = casty::behaviors;
 
 struct Deposit {
-  std::int64_t cents;
+  long cents;
 };
 struct GetBalance {
-  casty::reply_to<std::int64_t> reply_to;
+  casty::reply_to<long> reply_to;
 };
 struct Account : casty::protocol<Deposit, GetBalance> {};
 
-casty::behavior<Account> bank_account(std::int64_t balance = 0) {
-  return behaviors::receive<Account>([=](Deposit m) { return bank_account(balance + m.cents); },
-                                     [=](const GetBalance&) { return balance; });
+casty::behavior<Account> bank_account(long balance = 0) {
+  return behaviors::receive<Account>(
+      [=](Deposit m) { return bank_account(balance + m.cents); },  // the next behavior
+      [=](const GetBalance&) { return balance; });                 // the reply
 }
 
 void run(casty::actor_system& system) {
   auto account = system.spawn(bank_account(), "account");
   account.tell(Deposit{100});
   account.tell(Deposit{50});
-  std::printf("Balance: %lld\n", static_cast<long long>(system.ask<GetBalance>(account).get()));
+  std::printf("Balance: %ld\n", system.ask<GetBalance>(account).get());
 }
 
 int main() {

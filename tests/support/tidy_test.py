@@ -39,7 +39,7 @@ GOOD = {
     "// expect-note: NotInProtocol = Audit\n#ifdef CASTY_CONTROL\n#endif\n",
     "examples/00_hello.cpp": "int main() {}\n",
     "examples/meson.build": "['00_hello.cpp', '01_parts.cpp']\n",
-    "README.md": "# casty\n```cpp\nint main() {}\n```\n",
+    "README.md": "# casty\n```cpp\n// examples/00_hello.cpp\nint main() {}\n```\n",
     "examples/01_parts.cpp": "int a;\n// part: two\nint b;\n// end of part\n",
     "docs/page.md": "```cpp\n// examples/01_parts.cpp: two\nint b;\n```\n"
     "```cpp\n// examples/00_hello.cpp\nint main() {}\n```\n```cpp\nint unnamed;\n```\n"
@@ -239,7 +239,7 @@ BAD = [
         'BUGS["a lost call"] = [("void g()", "")]\n',
         "the planted bug 'a lost call' was not found",
     ),
-    ("an old README", "examples/00_hello.cpp", "// more\n", "its first program differs"),
+    ("an old README", "examples/00_hello.cpp", "// more\n", "README.md: its quote differs"),
 ]
 
 
@@ -262,8 +262,11 @@ def main():
         status, output = tidy({**GOOD, name: GOOD.get(name, "") + text})
         if status == 0 or word not in output:
             wrong.append(f"{what}: status {status}, no '{word}' in\n{output}")
+    status, output = tidy({**GOOD, "README.md": "# casty\n```cpp\nint main() {}\n```\n"})
+    if status == 0 or "does not name an example" not in output:
+        wrong.append(f"a README without a quote is accepted\n{output}")
     print("\n".join(wrong))
-    print(f"{len(BAD) + 1 - len(wrong)} passed, {len(wrong)} failed")
+    print(f"{len(BAD) + 2 - len(wrong)} passed, {len(wrong)} failed")
     sys.exit(bool(wrong))
 
 
