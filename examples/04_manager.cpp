@@ -33,7 +33,6 @@ behavior<Worker> worker(std::string name) {
       [](Quit) { return behaviors::stopped; });
 }
 
-// part: a parent
 struct Workers {
   std::map<std::string, casty::actor_ref<Worker>> by_name;
   std::map<casty::any_ref, std::string> names;
@@ -42,12 +41,14 @@ struct Workers {
 behavior<Manager> manager() {
   return behaviors::with_state<Manager>(  // the handlers share one state
       Workers{},
+      // part: starting a child
       [](auto& ctx, Workers& workers, const Hire& m) {
         auto ref = ctx.spawn(worker(m.name), m.name);
         ctx.watch(ref);  // requires casty::terminated in the protocol
         workers.by_name.emplace(m.name, ref);
         workers.names.emplace(ref, m.name);
       },
+      // end of part
       [](const Workers& workers, const Assign& m) {
         if (auto found = workers.by_name.find(m.worker); found != workers.by_name.end())
           found->second.tell<Task>(m.task);
@@ -59,7 +60,6 @@ behavior<Manager> manager() {
         workers.names.erase(m.ref);
       });
 }
-// end of part
 
 void run(casty::actor_system& system) {
   auto boss = system.spawn(manager(), "manager");

@@ -3,9 +3,11 @@
 #include <cstdint>
 #include <cstdio>
 #include <stdexcept>
+#include <vector>
 
 #include "casty/actor.hpp"
 #include "casty/testkit/behavior_kit.hpp"
+#include "casty/testkit/linearizability.hpp"
 #include "casty/testkit/probe.hpp"
 #include "casty/testkit/seeds.hpp"
 
@@ -100,6 +102,19 @@ void many_interleavings() {
 }
 // end of part
 
+// part: a history
+// The deposits overlap, so the second one may have taken effect first.
+void a_history() {
+  const std::vector<casty::testkit::history_entry<Deposit, std::int64_t>> history{
+      {.key = "alice", .request = {100}, .start = 0ms, .reply = 150, .end = 30ms},
+      {.key = "alice", .request = {50}, .start = 10ms, .reply = 50, .end = 20ms}};
+  const auto model = [](std::int64_t& balance, const Deposit& m) { return balance += m.cents; };
+
+  const auto result = casty::testkit::linearizable(history, std::int64_t{0}, model);
+  check(result.verdict == casty::testkit::linearizability::yes);
+}
+// end of part
+
 // part: the text of a failure
 void what_a_failure_says() {
   casty::testkit::test_system system(7);
@@ -116,6 +131,7 @@ int main() {
   one_behavior();
   a_failure();
   many_interleavings();
+  a_history();
   what_a_failure_says();
   std::puts("done");
 }

@@ -25,6 +25,7 @@ example_programs = [
   '40_shared_handlers.cpp',
   '41_event_loops.cpp',
   '42_states.cpp',
+  '43_requests.cpp',
 ]
 
 # The small programs run for a moment, so optimizing them would only slow down the build.
@@ -49,7 +50,7 @@ if libcrypto.found() and libssl.found()
   foreach program : ['20_simulation.cpp', '22_cluster.cpp', '23_cluster_services.cpp',
                      '24_sharding.cpp', '25_task_queue.cpp', '27_replication.cpp',
                      '28_replicated_files.cpp', '32_projection.cpp', '33_observing.cpp',
-                     '37_sources.cpp']
+                     '37_sources.cpp', '44_testing_entities.cpp']
     example_dependencies += {program: casty_cluster_dep}
   endforeach
   example_dependencies += {
