@@ -36,7 +36,8 @@ TEST_CASE("cluster/services/loss_watch: the leader names shards without a store 
     CHECK(log.count("replicated shards wait for their stores") == 2);
     const std::string& obstacle = run.nodes[survivor]->obstacle;
     CHECK(support::has_part(obstacle, c[static_cast<unsigned>(set[0] - 100)].address()));
-    CHECK(obstacle.ends_with("casty cluster recover accounts"));
+    CHECK(support::has_part(obstacle, "casty cluster recover accounts"));
+    CHECK(obstacle.find("start these nodes") < obstacle.find("casty cluster recover"));
     CHECK(run.lost.empty());
   });
 }
