@@ -8,9 +8,33 @@
 #include <string>
 #include <string_view>
 
+#include "casty/actor.hpp"
+#include "casty/persistence.hpp"
 #include "casty/runtime/trace.hpp"
 
-#include "event_sourced_account.hpp"
+struct Deposit {
+  int cents;
+};
+struct Withdraw {
+  int cents;
+  casty::reply_to<int> reply_to;  // the new balance
+};
+struct Account : casty::protocol<Deposit, Withdraw> {};
+
+struct Booked {
+  int cents;
+};
+
+casty::entity_behavior<Account> bank_account() {
+  using context = casty::entity_context<Account, Booked>;
+  return casty::behaviors::entity(
+      0, casty::on_event<Booked>([](int& balance, Booked e) { balance += e.cents; }),
+      casty::on_command<Account>([](context& ctx, Deposit m) { ctx.persist(Booked{m.cents}); },
+                                 [](context& ctx, int balance, const Withdraw& m) {
+                                   ctx.persist(Booked{-m.cents});
+                                   return balance - m.cents;
+                                 }));
+}
 
 std::string json(std::string_view text) {
   std::string quoted = "\"";
@@ -50,7 +74,8 @@ void print_otlp(const casty::span& span) {
 void withdraw(std::string_view traceparent) {
   casty::actor_system system("bank");
   casty::set_tracing(system, {.spans_to = print_otlp});
-  const auto account = system.spawn(bank_account("acc-001", casty::in_memory_journal()), "account");
+  const casty::journal journal = casty::in_memory_journal();
+  const auto account = system.spawn(bank_account().stored_in(journal, "acc-001"), "account");
   account.tell(Deposit{1000});  // not traced
 
   const casty::trace_scope scope(traceparent);
@@ -66,5 +91,5 @@ int main() {
     return 1;
   }
 }
-// {"resourceSpans":*"name":"journal persist","traceId":"c0ffee00*"/user/account"*}
 // {"resourceSpans":*"name":"Withdraw","traceId":"c0ffee00*"parentSpanId":"00000000000000a1"*}
+// {"resourceSpans":*"name":"journal persist","traceId":"c0ffee00*"/user/account"*}

@@ -25,12 +25,6 @@ namespace casty::detail {
 
 namespace {
 
-// Callbacks of futures run now, and do not belong to the trace of the last command.
-void release_untraced(held_replies& replies) {
-  const trace_switch untraced;
-  replies.release();
-}
-
 // The command has succeeded. If its erasure fails, the next wake-up tries again, and reports that.
 task<void> ignoring_errors(task<void> erasing) {
   try {
@@ -420,6 +414,7 @@ task<behavior_base> command_batch::join_and_write(decision& made) {
     }
     return;
   }
+  trace_.add_command();
   if (records_.empty()) {
     records_.swap(made.records);
   } else {
@@ -514,7 +509,7 @@ task<std::uint64_t> command_batch::prepare_write(held_replies& replies) {
 
 [[gnu::always_inline]] inline void command_batch::end_write(result<journal_status>&& reply,
                                                             held_replies& replies, bool is_traced) {
-  if (!state_->log().try_end_append(reply)) {
+  if (!trace_.end_write([&] { return state_->log().try_end_append(reply); })) {
     fail_write(std::move(reply), replies);
   }
   is_traced ? replies.release() : release_untraced(replies);
@@ -533,6 +528,7 @@ task<std::uint64_t> command_batch::prepare_write(held_replies& replies) {
 // The state is ahead of the log, so the entity must recover.
 void command_batch::drop_write() noexcept {
   state_->log().close();
+  trace_.drop_write();
   records_.clear();
   bytes_ = 0;
   replies_.refuse(errc::no_reply);

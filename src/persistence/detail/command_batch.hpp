@@ -11,6 +11,7 @@
 
 #include "casty/core/behavior.hpp"
 #include "casty/core/task.hpp"
+#include "persistence/detail/batch_trace.hpp"
 #include "persistence/detail/entity_state.hpp"
 #include "runtime/actor/reminder.hpp"
 #include "runtime/messaging/held_replies.hpp"
@@ -148,6 +149,7 @@ class command_batch {
   entity_state* state_;
   std::vector<stored_value> records_;
   held_replies replies_;
+  batch_trace trace_;
   std::unique_ptr<queued_ends> ends_;
   decision* may_draft_ = nullptr;  // of the running handler
   std::uint32_t commands_max_;

@@ -196,6 +196,20 @@ TEST_CASE("persistence/messages/stored_trace: commands that share a write keep t
   CHECK(all.headers["2"] == texts(2));
 }
 
+TEST_CASE("persistence/messages/stored_trace: a shared write is a span of the first trace in it") {
+  walkers all;
+  all.commands_per_write = 4;
+  all.run([&](simulation::cluster& c) {
+    all.tell("a", "1", "");
+    all.tell("a", "2");
+    c.run_for(2s);
+    all.tell("a", "3", "");
+    c.run_for(2s);
+  });
+
+  CHECK(all.spans.paths() == texts{"aa/Step", "aa/Step/journal persist"});
+}
+
 TEST_CASE("persistence/messages/stored_trace: the flags pass nodes and journals") {
   const std::string ids(support::a_traceparent, 53);
   walkers all;
