@@ -25,7 +25,8 @@ using watch_key = std::tuple<std::uintptr_t, std::string, std::string>;
 struct watch_registry final : detail::metric_source {
   void add_metrics(detail::metric_list& to) override {
     to.add({"http_streams", "Open streams of server-sent events."}, {}, streams.load());
-    to.add({"http_watchers", "Distinct reads that these streams follow."}, {}, watchers.load());
+    to.add({"http_watchers", "Distinct reads that the streams of live updates follow."}, {},
+           watchers.load());
   }
 
   std::map<watch_key, std::weak_ptr<shared_watch>> joinable;  // only for the gateway's thread

@@ -130,8 +130,9 @@ void admin::add_types(observe::node_report& report, duration now) const {
   for (const spawned_type& each : shards_.spawned_types()) {
     const std::string reason = has_lasted(each) ? why_unusable(each) : "";
     if (++count <= detail::entity_type_labels_max) {
-      report.metrics.add({"type_usable", "0 while no shard of a type can serve this node."},
-                         {{"entity_type", each.name}}, reason.empty() && !has_lapsed);
+      report.metrics.add(
+          {"type_usable", "0 if no shard of the type has been able to serve this node for 5 s."},
+          {{"entity_type", each.name}}, reason.empty() && !has_lapsed);
     }
     const auto has_reason = [&](const auto& known) { return known.text.ends_with(reason + '.'); };
     if (!reason.empty() && std::ranges::none_of(report.findings, has_reason)) {

@@ -135,8 +135,9 @@ void add_projection(observe::node_report& report, const std::string& type, const
   report.metrics.add(
       {"projection_lag_seconds", "Time for which the slowest part of a projection is behind."},
       labels, lag_seconds);
-  report.metrics.add({"projection_parts_missing", "Parts whose owner lacks the projection."},
-                     labels, missing);
+  report.metrics.add(
+      {"projection_parts_missing", "Parts whose owner has not started the projection."}, labels,
+      missing);
 }
 
 void add_holds(observe::node_report& report, const std::string& type,
@@ -231,8 +232,9 @@ void add_clocks(observe::node_report& report, const cluster_state& state, const 
                                                     " the other members. Check its time service."});
     }
   }
-  report.metrics.add({"cluster_wrong_clocks", "Members whose wall clocks differ by over 5 s."}, {},
-                     wrong);
+  report.metrics.add(
+      {"cluster_wrong_clocks", "Members whose wall clocks differ from the others by over 5 s."}, {},
+      wrong);
 }
 
 void cluster_report::state_changed(const cluster_state& state) {

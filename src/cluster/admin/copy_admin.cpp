@@ -296,7 +296,8 @@ void copy_admin::add_files(observe::node_report& report) const {
                        file.damaged_copies);
     report.metrics.add({"replication_repaired_copies_total", "Damaged copies that were replaced."},
                        labels, file.repaired_copies);
-    report.metrics.add({"replication_unchecked_seconds", "Time since the last check of the file."},
+    report.metrics.add({"replication_unchecked_seconds",
+                        "Time since this node has checked its file with the type's copies."},
                        labels, 60 * file.unchecked_minutes);
   }
 }

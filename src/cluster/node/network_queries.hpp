@@ -82,11 +82,13 @@ class network_queries {
   static constexpr std::chrono::seconds report_timeout{1};
 
   static void add_traffic(detail::metric_list& to, const remote::node::traffic_counts& traffic) {
-    constexpr detail::metric_info bytes{"remote_bytes_total", "Messages of actors between nodes."};
+    constexpr detail::metric_info bytes{"remote_bytes_total",
+                                        "Bytes of the messages of actors between nodes."};
     to.add(bytes, {{"direction", "sent"}}, traffic.sent_bytes);
     to.add(bytes, {{"direction", "received"}}, traffic.received_bytes);
-    to.add({"remote_queued_bytes", "Messages that other nodes have not acknowledged yet."}, {},
-           traffic.queued_bytes);
+    to.add({"remote_queued_bytes",
+            "Bytes of the messages that other nodes have not acknowledged yet."},
+           {}, traffic.queued_bytes);
     to.add({"remote_refusals_total", "Connections that this node has refused or given up."}, {},
            traffic.refusals);
   }

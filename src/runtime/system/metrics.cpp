@@ -78,7 +78,7 @@ void add_worker_metrics(metric_list& to, const detail::worker& worker, std::int6
                                                                    : "dedicated";
   const metric_labels labels{{"worker", is_shared ? std::to_string(worker.number) : kind}};
   const detail::worker_stats& stats = worker.stats;
-  to.add({"worker_busy_seconds_total", "Time of the rounds in which actors have run."}, labels,
+  to.add({"worker_busy_seconds_total", "Time in which the worker has run actors."}, labels,
          seconds_of(stats.busy_ns));
   if (is_shared || is_routing) {
     to.add({"worker_delay_seconds", "Time since the worker has last looked for new messages."},
@@ -92,7 +92,8 @@ void add_worker_metrics(metric_list& to, const detail::worker& worker, std::int6
 void add_ask_metrics(metric_list& to, const detail::system_measures& measures,
                      const worker_list& workers) {
   constexpr detail::metric_info asks{"asks_total", "Asks to actors and entities."};
-  constexpr detail::metric_info times{"ask_seconds", "Time until the end of a sample of the asks."};
+  constexpr detail::metric_info times{"ask_seconds",
+                                      "Time from an ask to its end, for a sample of the asks."};
   to.add(asks, {}, measures.thread_asks);
   to.add(times, {}, measures.future_times);
   for (const detail::worker* const each : workers) {
@@ -164,8 +165,8 @@ void add_entity_metrics(metric_list& to, const detail::system_measures& measures
     }
     to.add({"messages_held_total", "Stored messages that were held after crashes."}, labels,
            each->held_messages);
-    to.add({"shard_moves_delayed_total", "Moves of shards that have waited for a backlog."}, labels,
-           each->delayed_moves);
+    to.add({"shard_moves_delayed_total", "Attempts to move a shard that have met a backlog."},
+           labels, each->delayed_moves);
     to.add({"entities_scheduled", "Entities with reminders, open deliveries or an erasure."},
            labels, each->scheduled);
     to.add({"entities_late", "Scheduled entities whose work is more than a second late."}, labels,
@@ -177,15 +178,15 @@ void add_entity_metrics(metric_list& to, const detail::system_measures& measures
     to.add({"wake_lists_failing", "Shards that cannot read or write their wake list."}, labels,
            each->failing_lists);
     to.add({"idempotency_keys", "Idempotency keys of the running entities."}, labels, each->keys);
-    to.add({"idempotency_key_bytes", "Memory of these keys and their replies."}, labels,
+    to.add({"idempotency_key_bytes", "Memory of the idempotency keys and their replies."}, labels,
            each->key_bytes);
     to.add({"long_replays", "Entities that replay a long history, or wait for their turn."}, labels,
            each->long_replays);
     to.add(stale_snapshots_metric, labels, 0);  // only hosted types can have any
   }
   if (count != 0) {
-    to.add({"memory_limit_bytes", "The memory of the machine, or the limit of the cgroup."}, {},
-           detail::memory_limit());
+    to.add({"memory_limit_bytes", "The smaller of the machine's memory and the cgroup's limit."},
+           {}, detail::memory_limit());
   }
 }
 
