@@ -87,9 +87,9 @@ void credential_report::add_findings(std::vector<observe::finding>& to) {
     }
   }
   if (!status.reload_failure.empty()) {
-    to.push_back(
-        {"certificate_files", "The changed TLS files cannot be used, so the old ones stay: " +
-                                  status.reload_failure + '.'});
+    to.push_back({"certificate_files",
+                  "A changed TLS file cannot be used, so its old content stays: " +
+                      status.reload_failure + ". Correct it before this node restarts."});
   }
   if (!status.refusal.empty()) {
     to.push_back({"certificate_files", "Peers will refuse the certificate " + certificate_file_ +

@@ -51,7 +51,8 @@ std::unique_ptr<net::tls_transport> tls_over(net::tcp_transport& below, const lo
             log.error("new certificates cannot be used, the old ones stay", {{"reason", reason}});
           },
       .warn = [log](std::string_view event) { log.warning("certificates", {{"event", event}}); },
-      .checked = [&report](const net::certificate_status& status) { report.update(status); }};
+      .checked = [&report](const net::certificate_status& status) { report.update(status); },
+      .reloaded = [log] { log.info("the changed TLS files are in use"); }};
   return std::make_unique<net::tls_transport>(below, files, hooks);
 }
 

@@ -38,6 +38,8 @@ struct tls_hooks {
   std::function<std::int64_t()> wall_clock_seconds = {};
   /// Called at the start, and then every 10 s.
   std::function<void(const certificate_status&)> checked = {};
+  /// Called when changed files have been taken into use.
+  std::function<void()> reloaded = {};
 };
 
 class tls_context;

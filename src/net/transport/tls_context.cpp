@@ -334,6 +334,9 @@ void tls_context::reload_if_changed() {
   }
   try {
     reload();
+    if (hooks_.reloaded) {
+      hooks_.reloaded();
+    }
   } catch (const error& unusable) {
     reload_failure_ = detail::detail_of(unusable);
     if (hooks_.report && is_first_attempt) {

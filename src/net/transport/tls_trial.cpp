@@ -66,6 +66,12 @@ std::string refusal_by_peers(SSL_CTX& context, const tls_options& own, std::int6
     expect_host(*caller, own.own_host);
   }
   const std::string failure = run_handshake(caller.get(), callee.get());
+  const bool lacks_usage = SSL_get_verify_result(caller.get()) == X509_V_ERR_INVALID_PURPOSE ||
+                           SSL_get_verify_result(callee.get()) == X509_V_ERR_INVALID_PURPOSE;
+  if (lacks_usage &&
+      (X509_get_key_usage(SSL_CTX_get0_certificate(&context)) & KU_DIGITAL_SIGNATURE) == 0) {
+    return refusal + "; it needs the key usage digitalSignature";
+  }
   if (SSL_get_verify_result(caller.get()) == X509_V_ERR_INVALID_PURPOSE && !own.is_client) {
     return refusal + "; a node needs the usages serverAuth and clientAuth";
   }

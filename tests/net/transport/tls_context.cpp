@@ -52,8 +52,7 @@ struct replaceable_files : certificates {
 
 /// A node that records its warnings.
 struct warned_node {
-  warned_node(fabric& network, const std::string& name, const tls_options& files,
-              double days = 0)
+  warned_node(fabric& network, const std::string& name, const tls_options& files, double days = 0)
       : days_ahead(days),
         plain(network, name + ":1"),
         secure(plain, files,
@@ -62,12 +61,14 @@ struct warned_node {
                     [this] {
                       return std::time(nullptr) + static_cast<std::int64_t>(days_ahead * 86'400);
                     },
-                .checked = [this](const auto& checked) { status = checked; }}),
+                .checked = [this](const auto& checked) { status = checked; },
+                .reloaded = [this] { ++reloads; }}),
         peer(secure, name + ":1") {
     peer.at.listen(name + ":1");
   }
 
   double days_ahead;
+  unsigned reloads = 0;
   casty::net::certificate_status status;
   std::vector<std::string> warnings;
   casty::simulation::simulated_transport plain;
@@ -155,6 +156,10 @@ TEST_CASE("net/transport/tls_context: a certificate that peers would refuse repl
   SUBCASE("it is only for clients") {
     issue_for_a(files, "clientAuth", "a");
     reason = "a node needs the usages serverAuth and clientAuth";
+  }
+  SUBCASE("it is not for signatures") {
+    issue_for_a(files, "serverAuth,clientAuth -addext keyUsage=keyEncipherment", "a");
+    reason = "it needs the key usage digitalSignature";
   }
   SUBCASE("it has another host") {
     issue_for_a(files, "serverAuth,clientAuth", "c");
@@ -475,12 +480,14 @@ TEST_CASE("net/transport/tls_context: after an expiry, a renewal closes no conne
   nodes.a.days_ahead = nodes.b.days_ahead = 400;
   REQUIRE(nodes.are_connected());
   REQUIRE(nodes.a.status.chain.at(0).has_expired());
+  const unsigned reloads = nodes.a.reloads;
 
   nodes.files.make_node("ours", "a", "--host a --days 1000 --force");
   nodes.files.revoke("ours");
   replace(nodes.files.file("crl"), nodes.files.file("ours/ca.crl"));
   nodes.simulation.run_for(duration::seconds(11));
 
+  CHECK(nodes.a.reloads == reloads + 1);
   CHECK_FALSE(nodes.a.status.chain.at(0).is_due());
   CHECK(nodes.are_connected());
   CHECK(nodes.a.peer.events == std::vector<std::string>{"with b:1"});
