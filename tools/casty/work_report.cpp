@@ -95,7 +95,10 @@ int print_entity(const arguments& asked, boost::json::array items) {
   items.pop_back();
   if (entity.at("records").to_number<std::uint64_t>() == 0) {
     throw std::runtime_error("'" + work_field(entity, "entity") +
-                             "' has never stored anything; see casty entities " + asked.type);
+                             "' has never stored anything; see casty entities " + asked.type +
+                             (work_field(entity, "entity").find('%') == std::string::npos
+                                  ? ""
+                                  : ", or add --key for a key of casty dump"));
   }
   if (asked.is_json) {
     entity["items"] = items;
