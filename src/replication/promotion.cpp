@@ -217,8 +217,10 @@ promotion_step promotion::wait_for_host(const std::string& address,
                                         const std::string& reason) const {
   const std::vector<cluster::awaited_node>& awaited = context_->view->awaited;
   const auto node = std::ranges::find(awaited, address, &cluster::awaited_node::address);
-  if (node != awaited.end() && node->may_come) {
-    return {.reason = reason + "; " + address + ' ' + node->reason};
+  if (node != awaited.end()) {  // it runs, so nobody needs to start it
+    std::string text = reason + "; " + address + ' ' + node->reason;
+    return node->may_come ? promotion_step{.reason = std::move(text)}
+                          : wait_for_operator(std::move(text));
   }
   return wait_for_operator(reason + "; start " + address +
                            (context_->is_durable ? " with its file" : ""));

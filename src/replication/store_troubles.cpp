@@ -40,7 +40,7 @@ void store_troubles::opened(const streams::store_description& description) {
   const bool shows_damage = !description.damaged.empty() || !description.file_damage.empty();
   has_missed_damage_ = std::exchange(expects_damage_, false) && !shows_damage;
   if (const std::string problem = std::exchange(problem_, {}); !problem.empty() && !shows_damage) {
-    context_->log.info("the store of a replicated type works again",
+    context_->log.info("the store of a replicated type is open again",
                        {{"type", context_->type}, {"after", problem}});
   }
   if (!description.file_damage.empty()) {

@@ -146,6 +146,8 @@ TEST_CASE("simulation/disk: after a failed sync, the program's own journal needs
     const std::string findings = support::admin_request(c, 0, "findings");
     CHECK(findings.c_str() == Contains("restart the program"));
     CHECK(findings.c_str() == Contains("its data may be intact"));
+    CHECK(findings.c_str() == Contains(("the store on " + c[0].address()).c_str()));
+    CHECK(findings.c_str() == Contains(("the store on " + c[1].address()).c_str()));
     for (const char* const advice : {"recover", "forget", "has started them"}) {
       CHECK(findings.c_str() != Contains(advice));
     }

@@ -130,7 +130,7 @@ copy_admin::recovery copy_admin::plan_recovery(std::span<const std::string> word
                    .shard_numbers = ranges_text(shards),
                    .consequences = consequences_of(name, *type, shards, ends_replication)};
   if (const std::string store = copies_.reports().repairable_store_text(name); !store.empty()) {
-    planned.consequences = "The loss may be needless: " + store + ".\n" + planned.consequences;
+    planned.consequences = "The loss may be needless: " + store + ". " + planned.consequences;
   }
   for (const std::uint32_t shard : shards) {
     planned.wanted.shards.push_back({shard, type->rows[shard].version});

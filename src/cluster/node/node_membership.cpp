@@ -212,7 +212,7 @@ void node_membership::disk_changed() {
   } else if (failure) {
     system_.log().error("the disk fails; this node does not vote or lead until it works again",
                         {{"reason", "disk_error"}, {"error", detail::detail_of(*failure)}});
-  } else {
+  } else if (!is_terminating_) {  // a node that ends only gives up its attempts
     system_.log().info(former == errc::full ? "the disk has space again" : "the disk works again",
                        {{"data_dir", data_dir_}});
   }

@@ -250,7 +250,9 @@ std::vector<shard_report> copy_reports::shards_of(const std::string& type) const
       const auto is_expected = [&](store_id id) { return expected.contains(id); };
       reports.push_back(
           {.shard = shard,
-           .waits_for = "its in-sync copies are absent, on " + addresses_of_sets(*copies, {shard}),
+           .waits_for = std::string("its in-sync copies are ") +
+                        (has_repairable_store ? "closed or absent, on " : "absent, on ") +
+                        addresses_of_sets(*copies, {shard}),
            .needs_recover = std::ranges::none_of(copies->rows[shard].in_sync, is_expected)});
     } else if (published != nullptr && published->first.lost_at >= copies->rows[shard].lost_at) {
       if (shard_report report = report_in(*published, shard); report != shard_report{shard}) {
@@ -280,18 +282,20 @@ std::map<std::string, std::string> copy_reports::store_problems(const std::strin
 }
 
 std::string copy_reports::repairable_store_text(const std::string& type) const {
+  std::string stores;
   for (const auto& [id, record] :
        answers_ == nullptr ? store_records() : answers_->stores_of(type)) {
     const member* const host = host_.state()->find(id);
     const publication* const published = find(type, id);
     if (host != nullptr && record->may_reopen()) {
       const std::string problem = published == nullptr ? "" : published->first.store_problem;
-      return "the store on " + host->node.address + " is closed" + (problem.empty() ? "" : ": ") +
-             problem + "; its data may be intact, so repair that disk or free some space, and " +
-             "stop that node only if the disk is lost for good";
+      stores.append("the store on ").append(host->node.address).append(" is closed");
+      stores.append(problem.empty() ? "" : ": ").append(problem).append("; ");
     }
   }
-  return {};
+  return stores.empty() ? stores
+                        : stores + "its data may be intact, so repair that disk or free some " +
+                              "space, and stop that node only if the disk is lost for good";
 }
 
 // While a closed store may have the data, no text advises to give it up.

@@ -344,6 +344,11 @@ std::string node_copies::unreadiness() {
     }
     const replicated_type* const copies = find_copies(host_.state()->get().copies, name);
     const store_row* const own = copies == nullptr ? nullptr : store_of(*copies, host_.self());
+    const store_records records = answers_.stores_of(name);
+    const auto record = records.find(host_.self());
+    if (own == nullptr && record != records.end() && record->second->may_reopen()) {
+      return "An error has closed this node's store of '" + name + "'.";
+    }
     // In an update from release 0.2, no store opens before the last member is replaced.
     if (own == nullptr && host_.all_can_read(cluster::open_store{})) {
       return "This node has not opened its store of '" + name + "'.";
@@ -353,9 +358,7 @@ std::string node_copies::unreadiness() {
       return "This node still gets its copies of " + std::to_string(shards) + " shards of '" +
              name + "'.";
     }
-    const store_records records = answers_.stores_of(name);
-    if (const auto record = records.find(host_.self());
-        record != records.end() && record->second->is_warming) {
+    if (record != records.end() && record->second->is_warming) {
       return "This node still checks and completes the indexes of its copies of '" + name + "'.";
     }
     type.was_ready = answers_.has_started();

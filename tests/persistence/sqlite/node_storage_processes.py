@@ -90,7 +90,7 @@ class Cluster:
 
 def has_reopened(cluster, number):
     log = cluster.logs(number)
-    return log.rfind("replicated type works again") > log.rfind("replicated type has failed") >= 0
+    return log.rfind("replicated type is open again") > log.rfind("replicated type has failed") >= 0
 
 
 def outlast_fault(cluster, fault, victims, choice):
