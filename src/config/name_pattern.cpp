@@ -170,6 +170,8 @@ bool matches_pattern(const void* pattern, std::string_view name) {
                             name_iterator{std::to_address(name.end()), used}, compiled.expression);
   } catch (const backtracking_exhausted&) {
     return false;
+  } catch (const std::regex_error&) {  // libc++ has a limit of its own
+    return false;
   }
 }
 
