@@ -60,17 +60,29 @@ inline constexpr bool is_for_constants =
     (std::is_integral_v<Number> &&
      (std::is_floating_point_v<Field> || sizeof(Number) <= sizeof(Field)));
 
+// The cast of a floating-point number beyond the range of an integer would be undefined. Both
+// bounds are powers of two or 0, so they are exact. `long double` would not be on all platforms.
+template <class Integer, class Real>
+[[nodiscard]] constexpr bool is_in_range(Real number) noexcept {
+  constexpr auto half_of_end = (std::numeric_limits<Integer>::max() / 2) + 1;
+  return number >= static_cast<Real>(std::numeric_limits<Integer>::lowest()) &&
+         number < static_cast<Real>(half_of_end) * 2;
+}
+
 template <class Field, class Number>
 [[nodiscard]] constexpr bool keeps_value(Number number) noexcept {
   if constexpr (std::is_floating_point_v<Number> && std::is_floating_point_v<Field>) {
     const auto is_finite = [](auto value) { return value - value == 0; };
     return is_finite(static_cast<Field>(number)) || !is_finite(number);
+  } else if constexpr (std::is_floating_point_v<Number>) {
+    return detail::is_in_range<Field>(number) &&
+           static_cast<Number>(static_cast<Field>(number)) == number;
+  } else if constexpr (std::is_floating_point_v<Field>) {
+    const auto rounded = static_cast<Field>(number);
+    return detail::is_in_range<Number>(rounded) && static_cast<Number>(rounded) == number;
   } else {
-    const auto exact = static_cast<long double>(number);
-    // The cast of a floating-point number beyond the range of an integer would be undefined.
-    return exact >= static_cast<long double>(std::numeric_limits<Field>::lowest()) &&
-           exact <= static_cast<long double>(std::numeric_limits<Field>::max()) &&
-           static_cast<long double>(static_cast<Field>(number)) == exact;
+    const auto converted = static_cast<Field>(number);
+    return static_cast<Number>(converted) == number && (converted > Field()) == (number > Number());
   }
 }
 
