@@ -1,10 +1,11 @@
 #include "persistence/write_ahead_log.hpp"
 
 #include <array>
+#include <cerrno>
 #include <cstddef>
 #include <cstdint>
-#include <fstream>
-#include <iterator>
+#include <cstdio>
+#include <memory>
 #include <span>
 #include <vector>
 
@@ -55,13 +56,25 @@ class checksum_chain {
   std::array<std::uint32_t, 2> sums_ = {};
 };
 
+// A stream of libc++ would take a failed read for the end of the file.
 std::vector<char> content_of_log(const std::string& path) {
-  try {
-    std::ifstream file(path, std::ios::binary);
-    return {std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
-  } catch (const std::ios_base::failure&) {
+  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rbe"),
+                                                             &std::fclose);
+  if (file == nullptr && errno == ENOENT) {
+    return {};
+  }
+  std::vector<char> content;
+  constexpr std::size_t part_bytes = 65'536;
+  for (std::size_t read = part_bytes; file != nullptr && read == part_bytes;) {
+    const std::size_t known = content.size();
+    content.resize(known + part_bytes);
+    read = std::fread(&content[known], 1, part_bytes, file.get());
+    content.resize(known + read);
+  }
+  if (file == nullptr || std::ferror(file.get()) != 0) {
     throw sqlite::disk_failure(errc::unavailable, path + ": disk I/O error", false);
   }
+  return content;
 }
 
 }  // namespace
