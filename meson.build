@@ -146,6 +146,10 @@ if cpp.get_id() == 'gcc'
   add_project_arguments('--param=ggc-min-heapsize=1048576', language: 'cpp')
 endif
 
+if get_option('os') == 'posix'
+  add_project_arguments('-DCASTY_OS_POSIX', language: 'cpp')
+endif
+
 public = include_directories('include')
 private = include_directories('src')
 precompiled = {'unoptimized': [], 'cluster': []}

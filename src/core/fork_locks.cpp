@@ -1,12 +1,12 @@
 #include "core/fork_locks.hpp"
 
-#include <pthread.h>
-
 #include <cstddef>
 #include <mutex>
 #include <span>
 #include <utility>
 #include <vector>
+
+#include "os/process.hpp"
 
 namespace casty::detail {
 
@@ -51,7 +51,7 @@ void add_fork_lock(const fork_lock& added) {
   const std::lock_guard lock(fork_locks_mutex);
   if (fork_locks == nullptr) {
     fork_locks = new std::vector<fork_lock>;
-    ::pthread_atfork(&lock_before_fork, &unlock_after_fork, &unlock_after_fork);
+    os::call_around_fork({&lock_before_fork, &unlock_after_fork, &unlock_after_fork});
   }
   fork_locks->push_back(added);
 }

@@ -11,11 +11,10 @@
 #include <utility>
 #include <vector>
 
-#include <sys/resource.h>
-
 #include "core/reject_if.hpp"
 #include "observe/node_source.hpp"
 #include "observe/station.hpp"
+#include "os/process.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/services/thread_name.hpp"
 #include "runtime/system/engine.hpp"
@@ -79,9 +78,7 @@ constexpr duration refusal_finding_span = duration::seconds(30);
 // The node needs descriptors for its peers and files.
 std::size_t connections_allowed(std::uint32_t wanted) {
   reject_if(wanted == 0, "http_options::connections_max is 0");
-  rlimit files = {};
-  return ::getrlimit(RLIMIT_NOFILE, &files) == 0 ? std::min<rlim_t>(wanted, files.rlim_cur / 4)
-                                                 : wanted;
+  return std::min<std::size_t>(wanted, os::descriptors_max() / 4);
 }
 
 struct gateway_meter final : observe::finding_source {

@@ -3,15 +3,13 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <chrono>
 #include <utility>
-
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <sys/socket.h>
 
 #include <boost/asio/write.hpp>
 
 #include "observe/http_syntax.hpp"
+#include "os/sockets.hpp"
 
 namespace casty::observe {
 
@@ -52,10 +50,9 @@ void refuse_at_once(const connection_host& host, tcp_socket& socket, const http_
 // a quarter of an hour to a caller whose machine has vanished.
 void tune_for_stream(tcp_socket& socket) {
   constexpr int unsent_bytes_max = 16'384;
-  constexpr int unacknowledged_ms_max = 30'000;
-  const int handle = socket.native_handle();
-  ::setsockopt(handle, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_bytes_max, sizeof(int));
-  ::setsockopt(handle, IPPROTO_TCP, TCP_USER_TIMEOUT, &unacknowledged_ms_max, sizeof(int));
+  constexpr std::chrono::seconds unacknowledged_time_max{30};
+  os::limit_unsent_bytes(socket.native_handle(), unsent_bytes_max);
+  os::limit_retransmissions(socket.native_handle(), unacknowledged_time_max);
 }
 
 }  // namespace

@@ -8,14 +8,13 @@
 #include <mutex>
 #include <utility>
 
-#include <fcntl.h>
-
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 
 #include "casty/core/error.hpp"
 #include "observe/http_connection.hpp"
 #include "observe/http_syntax.hpp"
+#include "os/new_socket.hpp"
 
 namespace casty::observe {
 
@@ -24,12 +23,6 @@ namespace {
 namespace asio = boost::asio;
 using asio::ip::tcp;
 using boost::system::error_code;
-
-// A child process must not keep the port.
-template <class Socket>
-void close_on_exec(Socket& socket) noexcept {
-  ::fcntl(socket.native_handle(), F_SETFD, FD_CLOEXEC);
-}
 
 std::int64_t ticks_in(duration span) { return span.count() / (1'000'000'000 / ticks_a_second); }
 
@@ -82,12 +75,20 @@ class http_listener final : public connection_host,
                             public std::enable_shared_from_this<http_listener> {
  public:
   http_listener(asio::io_context& io, const clock& time, const http_server_options& given)
-      : io_(io),
-        clock_(time),
-        acceptor_(io, tcp::endpoint(asio::ip::make_address(given.host), given.port)),
-        port_(acceptor_.local_endpoint().port()) {
+      : io_(io), clock_(time), acceptor_(io), protocol_(tcp::v4()) {
     options = given;
-    close_on_exec(acceptor_);
+    const tcp::endpoint local(asio::ip::make_address(given.host), given.port);
+    protocol_ = local.protocol();
+    error_code failed;
+    os::open_socket(acceptor_, protocol_, failed);
+    if (failed) {
+      throw boost::system::system_error(failed);
+    }
+    acceptor_.non_blocking(true);  // a caller may be gone before it is accepted
+    acceptor_.set_option(tcp::acceptor::reuse_address(true));
+    acceptor_.bind(local);
+    acceptor_.listen();
+    port_ = acceptor_.local_endpoint().port();
   }
 
   [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
@@ -96,18 +97,22 @@ class http_listener final : public connection_host,
   }
 
   void accept() {
-    acceptor_.async_accept(
-        io_, [this, self = shared_from_this()](const error_code& failed, tcp_socket made) {
-          is_accepting_ = false;
-          if (state == stage::stopped) {
-            return;
-          }
-          keep_ticking();
-          if (!failed) {  // otherwise no descriptor may be left, and the next tick tries again
-            accept();
-            serve(std::move(made));
-          }
-        });
+    acceptor_.async_wait(tcp::acceptor::wait_read,
+                         [this, self = shared_from_this()](error_code failed) {
+                           is_accepting_ = false;
+                           if (state == stage::stopped) {
+                             return;
+                           }
+                           keep_ticking();
+                           tcp_socket made = failed ? tcp_socket(io_) : take_caller(failed);
+                           // Otherwise no descriptor may be left, and the next tick tries again.
+                           if (!failed || os::has_no_caller(failed)) {
+                             accept();
+                           }
+                           if (!failed) {
+                             serve(std::move(made));
+                           }
+                         });
     is_accepting_ = true;
   }
 
@@ -159,9 +164,14 @@ class http_listener final : public connection_host,
     return true;
   }
 
+  [[nodiscard]] tcp_socket take_caller(error_code& failed) {
+    tcp_socket made(io_);
+    os::assign_new(made, protocol_, os::accept_caller(acceptor_.native_handle()), failed);
+    return made;
+  }
+
   void serve(tcp_socket socket) {
     error_code ignored;
-    close_on_exec(socket);
     ignored = socket.non_blocking(true, ignored);
     ignored = socket.set_option(tcp::no_delay(true), ignored);
     if (connections_.size() >= options.connections_max && !make_room()) {
@@ -241,9 +251,8 @@ class http_listener final : public connection_host,
   // Callers whose connections the kernel has accepted already are served, too.
   void close_port() {
     error_code failed;
-    failed = acceptor_.non_blocking(true, failed);
     for (int left = tcp::socket::max_listen_connections; !failed && service && left > 0; --left) {
-      if (tcp_socket waiting = acceptor_.accept(io_, failed); !failed) {
+      if (tcp_socket waiting = take_caller(failed); !failed) {
         serve(std::move(waiting));
       }
     }
@@ -253,7 +262,8 @@ class http_listener final : public connection_host,
   asio::io_context& io_;
   const clock& clock_;
   asio::basic_socket_acceptor<tcp, asio::io_context::executor_type> acceptor_;
-  std::uint16_t port_;
+  tcp protocol_;
+  std::uint16_t port_ = 0;
   asio::steady_timer timer_{io_};
   std::shared_ptr<http_mailbox> mailbox_ = std::make_shared<http_mailbox>(io_, *this);
   std::map<std::uint64_t, std::shared_ptr<http_connection>> connections_;

@@ -9,6 +9,7 @@
 #include <boost/beast/core/string.hpp>
 #include <boost/beast/http/status.hpp>
 
+#include "core/utc_time.hpp"
 #include "observe/access.hpp"
 
 namespace casty::observe {
@@ -100,9 +101,7 @@ std::string http_date(duration wall_time) {
   constexpr std::array days = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
   constexpr std::array months = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
                                  "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-  const auto seconds = static_cast<std::time_t>(wall_time.count() / 1'000'000'000);
-  std::tm parts = {};
-  ::gmtime_r(&seconds, &parts);
+  const std::tm parts = detail::utc_parts(wall_time.count() / 1'000'000'000).value_or(std::tm());
   std::array<char, 96> text = {};
   (void)std::snprintf(text.data(), text.size(), "%s, %02d %s %04d %02d:%02d:%02d GMT",
                       days.at(parts.tm_wday), parts.tm_mday, months.at(parts.tm_mon),

@@ -4,12 +4,11 @@
 #include <utility>
 #include <vector>
 
-#include <unistd.h>
-
 #include "casty/config/settings.hpp"
 #include "casty/core/version.hpp"
 #include "observe/actor_tree.hpp"
 #include "observe/json_text.hpp"
+#include "os/process.hpp"
 
 namespace casty::observe {
 
@@ -157,7 +156,7 @@ std::string inspector::program() const {
   return json_object(
       {{"name", json_string(name_)},
        {"system", json_string(pool_.name)},
-       {"pid", std::to_string(::getpid())},
+       {"pid", std::to_string(os::this_process())},
        {"casty", json_string(version())},
        {"has_cluster", json_bool(member() != nullptr)},
        {"uptime_seconds", std::to_string((pool_.now().count() - began_) / 1'000'000'000)}});

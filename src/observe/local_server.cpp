@@ -1,17 +1,12 @@
 #include "observe/local_server.hpp"
 
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
 #include <cstdlib>
-#include <cstring>
 #include <filesystem>
+#include <optional>
+#include <system_error>
 #include <utility>
-
-#include <sys/socket.h>
-#include <sys/stat.h>
-#include <sys/un.h>
-#include <unistd.h>
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
@@ -20,6 +15,9 @@
 #include <boost/asio/write.hpp>
 
 #include "casty/core/error.hpp"
+#include "observe/local_client.hpp"
+#include "os/files.hpp"
+#include "os/new_socket.hpp"
 
 namespace casty::observe {
 
@@ -31,36 +29,25 @@ using asio::local::stream_protocol;
 using boost::system::error_code;
 
 constexpr std::chrono::milliseconds accept_retry_delay{100};
-constexpr std::size_t path_bytes_max = sizeof(sockaddr_un::sun_path) - 1;
-constexpr int waiting_clients_max = 8;
 
-[[noreturn]] void fail(const std::string& path) {
-  throw error(errc::unavailable, path + ": " + std::strerror(errno));
+[[noreturn]] void fail(const std::string& path, const std::error_code& reason) {
+  throw error(errc::unavailable, path + ": " + reason.message());
 }
 
 // Creates the folder if necessary. Nobody else may exchange the sockets in it.
 void open_folder(const std::string& path) {
-  struct stat found = {};
-  if ((::mkdir(path.c_str(), S_IRWXU) != 0 && errno != EEXIST) ||
-      ::lstat(path.c_str(), &found) != 0) {
-    fail(path);
+  if (const int code = os::create_private_folder(path); code != 0) {
+    fail(path, {code, std::generic_category()});
   }
-  if (!S_ISDIR(found.st_mode) || found.st_uid != ::geteuid() ||
-      (found.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
+  if (!os::is_private_folder(path)) {
     throw error(errc::unavailable, path + " is not a folder that only this user can open");
   }
-}
-
-sockaddr_un address_of(const std::string& path) {
-  sockaddr_un address = {};
-  address.sun_family = AF_UNIX;
-  path.copy(address.sun_path, path_bytes_max);
-  return address;
 }
 
 // Long names lose their beginning: the port stays.
 std::string socket_path(const std::string& folder, std::string name, std::string_view suffix) {
   std::ranges::replace(name, '/', '_');
+  const std::size_t path_bytes_max = os::socket_path_bytes_max();
   const std::size_t other_bytes = folder.size() + 1 + suffix.size();
   if (other_bytes >= path_bytes_max) {
     throw error(errc::unavailable, folder + " is too long for the path of a socket");
@@ -69,57 +56,49 @@ std::string socket_path(const std::string& folder, std::string name, std::string
   return folder + "/" + name.substr(name.size() - name_bytes) + std::string(suffix);
 }
 
-int open_local_socket() {
-  const int made = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  if (made < 0) {
-    fail("socket");
-  }
-  return made;
-}
-
-// The socket of a process that was killed refuses connections.
-bool is_in_use(const std::string& path) {
-  const sockaddr_un address = address_of(path);
-  const int probe = open_local_socket();
-  const int connected =
-      ::connect(probe, reinterpret_cast<const sockaddr*>(&address), sizeof(address));
-  const int reason = errno;
-  ::close(probe);
-  return connected == 0 || reason == EAGAIN;  // EAGAIN: too many clients wait
-}
-
 // The socket gets its name when it can be used. So a client never takes a new socket for the one of
 // a killed process. Other nodes may start at the same time, so the first name is not shared either.
-int listen_at(const std::string& path, const std::string& unnamed) {
-  if (is_in_use(path)) {
+stream_protocol::acceptor listen_at(asio::io_context& io, const std::string& path,
+                                    const std::string& unnamed) {
+  if (is_socket_in_use(path)) {
     throw error(errc::unavailable, "another process listens at " + path);
   }
-  const sockaddr_un address = address_of(unnamed);
-  const int made = open_local_socket();
-  ::unlink(unnamed.c_str());
-  if (::bind(made, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0 ||
-      ::chmod(unnamed.c_str(), S_IRUSR | S_IWUSR) != 0 ||
-      ::listen(made, waiting_clients_max) != 0 || ::rename(unnamed.c_str(), path.c_str()) != 0) {
-    const int reason = errno;
-    ::close(made);
-    ::unlink(unnamed.c_str());
-    errno = reason;
-    fail(path);
+  stream_protocol::acceptor made(io);
+  error_code failed;
+  os::open_socket(made, stream_protocol(), failed);
+  if (failed) {
+    fail("socket", failed);
   }
-  return made;
+  std::error_code reason;
+  filesystem::remove(unnamed, reason);
+  try {
+    made.non_blocking(true);
+    made.bind(stream_protocol::endpoint(unnamed));
+    filesystem::permissions(unnamed,
+                            filesystem::perms::owner_read | filesystem::perms::owner_write);
+    // With a full queue, macOS refuses clients as if the process had ended.
+    made.listen(asio::socket_base::max_listen_connections);
+    filesystem::rename(unnamed, path);
+    return made;
+  } catch (const boost::system::system_error& thrown) {
+    reason = thrown.code();
+  } catch (const std::system_error& thrown) {
+    reason = thrown.code();
+  }
+  std::error_code ignored;
+  filesystem::remove(unnamed, ignored);
+  fail(path, reason);
 }
 
-bool is_allowed(int client) noexcept {
-  ucred peer = {};
-  socklen_t bytes = sizeof(peer);
-  return ::getsockopt(client, SOL_SOCKET, SO_PEERCRED, &peer, &bytes) == 0 &&
-         peer.uid == ::geteuid();
+bool is_allowed(stream_protocol::socket& client) noexcept {
+  const std::optional<os::local_peer> peer = os::peer_of(client.native_handle());
+  return peer && peer->user == os::this_user();
 }
 
 }  // namespace
 
 std::vector<std::string> local_socket_folders() {
-  const std::string user = std::to_string(::geteuid());
+  const std::string user = std::to_string(os::this_user());
   std::vector<std::string> folders;
   const auto add = [&](const std::string& folder) {
     if (std::ranges::find(folders, folder) == folders.end()) {
@@ -135,21 +114,6 @@ std::vector<std::string> local_socket_folders() {
   const filesystem::path temporary = filesystem::temp_directory_path(missing);
   add((missing ? "/tmp" : temporary.string()) + "/casty-" + user);
   return folders;
-}
-
-// A process that restarts may take the name between a check and the removal. So the socket is
-// checked under a name of this process.
-void remove_unused_socket(const std::string& path) {
-  const std::string aside =
-      filesystem::path(path).replace_filename(std::to_string(::getpid()) + ".old");
-  if (aside.size() > path_bytes_max || ::rename(path.c_str(), aside.c_str()) != 0) {
-    return;
-  }
-  if (is_in_use(aside)) {
-    (void)::rename(aside.c_str(), path.c_str());
-  } else {
-    ::unlink(aside.c_str());
-  }
 }
 
 struct local_server::listener : std::enable_shared_from_this<listener> {
@@ -168,10 +132,10 @@ struct local_server::listener : std::enable_shared_from_this<listener> {
     std::string text = {};  // the request, then the reply
   };
 
-  listener(io_threads& used, int bound, std::function<std::string(std::string_view)> replies,
-           const options& chosen)
+  listener(io_threads& used, stream_protocol::acceptor bound,
+           std::function<std::string(std::string_view)> replies, const options& chosen)
       : threads(used),
-        socket(used.sockets(), stream_protocol(), bound),
+        socket(std::move(bound)),
         again(used.sockets()),
         reply(std::move(replies)),
         lane_of(chosen.lane_of),
@@ -186,9 +150,10 @@ struct local_server::listener : std::enable_shared_from_this<listener> {
                       });
   }
   void take_next() {
-    const int made =
-        ::accept4(socket.native_handle(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
-    if (made < 0 && errno != EAGAIN && errno != ECONNABORTED) {  // no file descriptor is left
+    stream_protocol::socket made(socket.get_executor());
+    error_code failure;
+    os::assign_new(made, stream_protocol(), os::accept_caller(socket.native_handle()), failure);
+    if (failure && !os::has_no_caller(failure)) {  // no file descriptor is left
       again.expires_after(accept_retry_delay);
       again.async_wait([self = shared_from_this()](const error_code& failed) {
         if (!self->is_closed && !failed) {
@@ -197,13 +162,10 @@ struct local_server::listener : std::enable_shared_from_this<listener> {
       });
       return;
     }
-    if (made >= 0) {
+    if (!failure) {
       std::erase_if(clients, [](const auto& each) { return each.expired(); });
       if (is_allowed(made) && clients.size() < clients_max) {
-        serve(std::make_shared<client>(
-            stream_protocol::socket(socket.get_executor(), stream_protocol(), made)));
-      } else {
-        ::close(made);
+        serve(std::make_shared<client>(std::move(made)));
       }
     }
     accept();
@@ -266,8 +228,8 @@ local_server::local_server(io_threads& threads, const std::string& name,
     try {
       open_folder(folder);
       path_ = socket_path(folder, name, ".sock");
-      const int bound = listen_at(path_, socket_path(folder, name, ".new"));
-      listener_ = std::make_shared<listener>(threads, bound, std::move(reply), chosen);
+      auto bound = listen_at(threads.sockets(), path_, socket_path(folder, name, ".new"));
+      listener_ = std::make_shared<listener>(threads, std::move(bound), std::move(reply), chosen);
       threads.run_and_wait([this] { listener_->accept(); });
       return;
     } catch (const error& unusable) {
@@ -279,7 +241,8 @@ local_server::local_server(io_threads& threads, const std::string& name,
 
 // First the name, so that the next process at this address can take it.
 local_server::~local_server() {
-  ::unlink(path_.c_str());
+  std::error_code ignored;
+  filesystem::remove(path_, ignored);
   listener_->threads.run_and_wait([this] { listener_->close(); });
 }
 

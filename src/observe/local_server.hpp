@@ -19,8 +19,6 @@ namespace casty::observe {
 /// `$XDG_RUNTIME_DIR/casty`, `/run/user/UID/casty`, and `casty-UID` in the folder for temporary
 /// files.
 [[nodiscard]] std::vector<std::string> local_socket_folders();
-/// Deletes the socket of a process that was killed. A socket that a process listens at stays.
-void remove_unused_socket(const std::string& path);
 
 /// Listens at a socket that only the user of this process can open. A client sends one line, gets
 /// the reply, and the connection ends. The number of clients, the length of a request and the

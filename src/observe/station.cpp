@@ -3,13 +3,12 @@
 #include <algorithm>
 #include <exception>
 
-#include <unistd.h>
-
 #include "casty/config/settings.hpp"
 #include "core/reject_if.hpp"
 #include "observe/journal_views.hpp"
 #include "observe/json_text.hpp"
 #include "observe/routes.hpp"
+#include "os/process.hpp"
 #include "persistence/admission.hpp"
 #include "persistence/commit_counter.hpp"
 
@@ -60,7 +59,7 @@ std::shared_ptr<station> station::of_system(actor_system& system, const std::str
     auto shared = std::static_pointer_cast<station>(known.lock());
     if (shared == nullptr) {
       shared = std::make_shared<station>(
-          system, name.empty() ? services.name + ':' + std::to_string(::getpid()) : name);
+          system, name.empty() ? services.name + ':' + std::to_string(os::this_process()) : name);
       known = shared;
     }
     return shared;

@@ -2,14 +2,13 @@
 /// Converts a `commit_time` to the forms in which casty stores and prints it.
 #pragma once
 
-#include <array>
 #include <chrono>
 #include <cstdint>
-#include <ctime>
 #include <span>
 #include <string>
 
 #include "casty/persistence/journal.hpp"
+#include "core/utc_time.hpp"
 
 namespace casty::detail {
 
@@ -37,13 +36,8 @@ inline void set_time(std::span<stored_value> events, commit_time time) noexcept 
 
 /// A JSON string in the form of RFC 3339, such as "2027-01-03T02:18:53Z", or null.
 [[nodiscard]] inline std::string time_json(commit_time time) {
-  const std::time_t seconds = seconds_of(time);
-  std::tm parts = {};
-  if (seconds == 0 || ::gmtime_r(&seconds, &parts) == nullptr) {
-    return "null";
-  }
-  std::array<char, 32> text = {};
-  return {text.data(), std::strftime(text.data(), text.size(), "\"%FT%TZ\"", &parts)};
+  const std::string text = seconds_of(time) == 0 ? "" : utc_text(seconds_of(time));
+  return text.empty() ? "null" : '"' + text + '"';
 }
 
 }  // namespace casty::detail

@@ -2,25 +2,18 @@
 /// Makes the entries of folders durable. Without a sync, a loss of power may take a new name back.
 #pragma once
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <cerrno>
 #include <filesystem>
 #include <system_error>
 #include <vector>
 
+#include "os/files.hpp"
+
 namespace casty::detail {
 
 /// Syncs the folder that contains this absolute path. Returns 0, or the error number.
 [[nodiscard]] inline int sync_folder_of(const std::filesystem::path& path) noexcept {
-  const int folder = ::open(path.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (folder < 0) {
-    return errno;
-  }
-  const int code = ::fsync(folder) == 0 ? 0 : errno;
-  ::close(folder);
-  return code;
+  return os::sync_folder(path.parent_path().c_str());
 }
 
 /// Creates a folder and its missing parents.

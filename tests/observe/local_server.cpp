@@ -13,6 +13,7 @@
 #include <doctest/doctest.h>
 
 #include "casty/core/error.hpp"
+#include "observe/local_client.hpp"
 #include "support/folder.hpp"
 
 namespace {

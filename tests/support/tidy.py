@@ -35,6 +35,7 @@ LAYERS["simulation"] = ["sharding", "testkit", *LAYERS["sharding"]]
 LAYERS["archive"] = ["sharding", *LAYERS["sharding"]]
 LAYERS["ddata"] = ["sharding", *LAYERS["sharding"]]
 LAYERS["http"] = ["sharding", *LAYERS["sharding"]]
+LAYERS = {"os": [], **{name: [*below, "os"] for name, below in LAYERS.items()}}
 
 # The folders of src/runtime, from top to bottom. Each may include the ones after it.
 RUNTIME = ["routing", "system", "scheduler", "actor", "messaging", "services", "state", "memory"]
@@ -103,7 +104,14 @@ MEASURED_TIME = re.compile(
     r"|\b(?:CHECK|REQUIRE)\w*\([^;]*?_clock::now\b"
 )
 ASSERTED_SECONDS = re.compile(r"\bassert.*\btime\.(?:monotonic|perf_counter|time)\(\)\s*-")
-PLATFORM = ("src/runtime/", "src/net/", "src/persistence/")  # with the production platform
+PLATFORM = ("src/os/", "src/runtime/", "src/net/", "src/persistence/")  # the production platform
+
+# The names of all standard headers lack a suffix. These libraries have headers that end in `.h`.
+HEADER_OF_SYSTEM = re.compile(
+    r"^[ \t]*#[ \t]*include[ \t]*<(?!openssl/|spdlog/|toml\+\+/|sqlite3\.h|libpq-fe\.h|cxxabi\.h)"
+    r"([^>]+\.h)>",
+    re.MULTILINE,
+)
 
 # Includes that every user would pay for: each takes 70 to 1500 ms to compile.
 SLOW_STANDARD = set(
@@ -202,6 +210,17 @@ def wrong_folder_arrows(tree):
                 parts = included.split("/")
                 if parts[0] == layer and parts[1] in folders[: folders.index(folder)]:
                     yield f"{name}: includes '{included}', which stands above it"
+
+
+def headers_of_system(tree):
+    """Only the sources in src/os include headers of the operating system."""
+    texts = {name: tree.texts[name] for name in tree.under("include/", "src/")}
+    for path in sorted(tree.root.glob("tools/casty/*.[ch]pp")):
+        texts[path.relative_to(tree.root).as_posix()] = path.read_text()
+    for name, text in texts.items():
+        if not (name.startswith("src/os/") and name.endswith(".cpp")):
+            for included in HEADER_OF_SYSTEM.findall(text):
+                yield f"{name}: includes <{included}>"
 
 
 def long_modules(tree):
@@ -547,6 +566,7 @@ def stale_planted_bugs(tree):
 CHECKS = [
     wrong_arrows,
     wrong_folder_arrows,
+    headers_of_system,
     long_modules,
     vague_names,
     long_files,

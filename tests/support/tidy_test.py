@@ -68,6 +68,9 @@ BAD = [
         '#include "runtime/system/engine.hpp"\n',
         "which stands above it",
     ),
+    ("a header of the system", "src/core/ref.cpp", "#include <unistd.h>\n", "includes <unistd.h>"),
+    ("the same in the program", "tools/casty/main.cpp", "#include <sys/un.h>\n", "<sys/un.h>"),
+    ("the same in a header of src/os", "src/os/files.hpp", "#include <fcntl.h>\n", "<fcntl.h>"),
     ("an unknown folder", "src/runtime/misc/x.cpp", "int x;\n", "is not a folder of the runtime"),
     (
         "an upward include within the cluster",

@@ -10,6 +10,7 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_to.hpp>
 
+#include "core/utc_time.hpp"
 #include "json.hpp"
 #include "table.hpp"
 
@@ -41,14 +42,12 @@ std::string store_name(const json::object& copies, const json::value& id) {
 // The number of a history is an epoch, and a cluster begins its epochs with the time: see
 // `epoch_at`.
 std::string beginning_of(std::uint64_t history) {
-  constexpr std::time_t year_2020 = 1'577'836'800;
-  const std::time_t time = year_2020 + static_cast<std::time_t>(history / 1024);
-  std::tm parts{};
+  constexpr std::int64_t year_2020 = 1'577'836'800;
+  const auto parts =
+      casty::detail::utc_parts(year_2020 + static_cast<std::int64_t>(history / 1024));
   std::array<char, 64> text{};
-  return ::gmtime_r(&time, &parts) == nullptr
-             ? ""
-             : std::string(text.data(),
-                           std::strftime(text.data(), text.size(), "%F %H:%M UTC", &parts));
+  return {text.data(),
+          parts ? std::strftime(text.data(), text.size(), "%F %H:%M UTC", &*parts) : 0};
 }
 
 row store_row(const json::object& /*copies*/, const json::value& store) {

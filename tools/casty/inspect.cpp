@@ -9,9 +9,6 @@
 #include <string>
 #include <thread>
 
-#include <sys/ioctl.h>
-#include <unistd.h>
-
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_to.hpp>
 
@@ -19,6 +16,7 @@
 #include "json.hpp"
 #include "node_client.hpp"
 #include "observe/query.hpp"
+#include "os/standard_streams.hpp"
 #include "output.hpp"
 #include "table.hpp"
 
@@ -35,16 +33,13 @@ constexpr std::chrono::milliseconds page_poll_interval{5};
 
 // Overwrites the last screen, which does not flicker. Lines beyond the terminal are left out.
 std::string screen_of(const std::string& text) {
-  winsize size = {};
-  if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_row == 0 || size.ws_col < 2) {
-    size = {.ws_row = 50, .ws_col = 120, .ws_xpixel = 0, .ws_ypixel = 0};
-  }
+  const auto size = casty::os::size_of_terminal().value_or(casty::os::terminal_size{50, 120});
   // Erasing the rest of a full line would erase its last character.
-  std::istringstream lines(wrapped(text, size.ws_col - 1U));
+  std::istringstream lines(wrapped(text, size.columns - 1U));
   std::string screen = "\x1B[H";
   std::size_t rows = 0;
   for (std::string line; std::getline(lines, line);) {
-    if (++rows >= size.ws_row) {
+    if (++rows >= size.rows) {
       break;
     }
     if (line.starts_with("PROBLEM") || line.starts_with("NOTE")) {
@@ -95,7 +90,7 @@ std::string screen_of(const std::string& text) {
 int show_top(const arguments& asked) {
   const node_client program = node_client::of_program(asked.node);
   json::object overview = program.get("/api/overview");
-  if (asked.is_json || asked.is_once || ::isatty(STDOUT_FILENO) == 0) {
+  if (asked.is_json || asked.is_once || !casty::os::is_output_a_terminal()) {
     if (overview.at("activity").at("interval_seconds").to_number<double>() > 2) {
       std::this_thread::sleep_for(refresh_interval);
       overview = program.get("/api/overview");

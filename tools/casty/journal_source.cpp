@@ -1,22 +1,21 @@
 #include "journal_source.hpp"
 
 #include <cerrno>
-#include <cstdio>
-#include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <optional>
 #include <stdexcept>
 #include <string_view>
 #include <system_error>
 
-#include <fcntl.h>
-
 #include <boost/json/parse.hpp>
 
-#include "cleanup_guard.hpp"
 #include "node_client.hpp"
 #include "observe/journal_views.hpp"
+#include "os/cleanup_guard.hpp"
+#include "os/file_locks.hpp"
+#include "os/files.hpp"
 #include "persistence/sqlite/store.hpp"
 
 namespace tool {
@@ -27,14 +26,14 @@ namespace filesystem = std::filesystem;
 
 constexpr char sqlite_header[] = "SQLite format 3";
 
-[[noreturn]] void fail_journal(const std::string& path) {
-  throw std::runtime_error(path + ": " + std::generic_category().message(errno));
+[[noreturn]] void fail_journal(const std::string& path, int code) {
+  throw std::runtime_error(path + ": " + std::generic_category().message(code));
 }
 
 struct temporary_folder {
   temporary_folder() {
-    if (::mkdtemp(path.data()) == nullptr) {
-      fail_journal(path);
+    if (const int code = casty::os::create_unique_folder(path); code != 0) {
+      fail_journal(path, code);
     }
     guard.emplace([this] { filesystem::remove_all(path); });
   }
@@ -46,7 +45,7 @@ struct temporary_folder {
   }
 
   std::string path = filesystem::temp_directory_path() / "casty-journal-XXXXXX";
-  std::optional<cleanup_guard> guard;
+  std::optional<casty::os::cleanup_guard> guard;
 };
 
 // Opening a journal applies its log and may migrate it, so only a copy stays untouched. The lock
@@ -56,19 +55,18 @@ void copy_closed_file(const std::string& path, const std::string& copy) {
       (!filesystem::is_regular_file(path) || filesystem::is_empty(path))) {
     throw std::runtime_error(path + " is not a journal of casty");
   }
-  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rbe"),
-                                                             &std::fclose);
-  if (file == nullptr) {
-    fail_journal(path);
+  constexpr auto for_reading = casty::os::lock_mode::shared;
+  const casty::os::descriptor file = casty::os::open_for_lock(path.c_str(), for_reading);
+  if (!file) {
+    fail_journal(path, errno);
   }
-  struct flock whole = {};
-  whole.l_type = F_RDLCK;
-  if (::fcntl(::fileno(file.get()), F_OFD_SETLK, &whole) != 0) {
+  if (casty::os::set_lock(file, for_reading) != 0) {
     throw std::runtime_error(path + " is open in a program; leave out --file to ask that program");
   }
   // SQLite would take a file of one byte for an empty database.
   std::string header(sizeof(sqlite_header), '\0');
-  header.resize(std::fread(header.data(), 1, header.size(), file.get()));
+  std::ifstream content(path, std::ios::binary);
+  header.resize(content.read(header.data(), std::ssize(header)).gcount());
   if (header != std::string_view(sqlite_header, sizeof(sqlite_header))) {
     throw std::runtime_error(path + " is not a journal of casty, or its beginning is damaged");
   }

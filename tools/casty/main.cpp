@@ -12,8 +12,6 @@
 #include <utility>
 #include <vector>
 
-#include <unistd.h>
-
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_to.hpp>
 
@@ -27,6 +25,7 @@
 #include "node_client.hpp"
 #include "node_files.hpp"
 #include "observe/query.hpp"
+#include "os/standard_streams.hpp"
 #include "output.hpp"
 #include "report.hpp"
 #include "send.hpp"
@@ -52,7 +51,7 @@ void confirm(const arguments& asked, const std::string& plan) {
   if (asked.is_confirmed) {
     return;
   }
-  if (::isatty(STDIN_FILENO) == 0) {
+  if (!casty::os::is_input_a_terminal()) {
     throw tool::usage_error("nothing was changed; confirm the change with --yes");
   }
   std::cerr << "Continue? [y/N] ";

@@ -1,10 +1,8 @@
 #include "node_client.hpp"
 
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
 #include <cstdlib>
-#include <cstring>
 #include <filesystem>
 #include <optional>
 #include <set>
@@ -13,18 +11,14 @@
 #include <thread>
 #include <vector>
 
-#include <sys/socket.h>
-#include <sys/stat.h>
-#include <sys/time.h>
-#include <sys/un.h>
-#include <unistd.h>
-
 #include <boost/json/parse.hpp>
 #include <boost/json/value_to.hpp>
 
 #include "arguments.hpp"
 #include "net/transport/host_and_port.hpp"
+#include "observe/local_client.hpp"
 #include "observe/local_server.hpp"
+#include "os/files.hpp"
 
 namespace tool {
 
@@ -33,68 +27,9 @@ namespace {
 namespace filesystem = std::filesystem;
 namespace json = boost::json;
 
-constexpr timeval reply_timeout{.tv_sec = 5, .tv_usec = 0};
-
-class socket_handle {
- public:
-  socket_handle() : descriptor_(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)) {}
-  socket_handle(const socket_handle&) = delete;
-  socket_handle& operator=(const socket_handle&) = delete;
-  ~socket_handle() { ::close(descriptor_); }
-  [[nodiscard]] int get() const noexcept { return descriptor_; }
-
- private:
-  int descriptor_;
-};
-
-[[noreturn]] void fail(const std::string& path) {
-  const bool is_late = errno == EAGAIN || errno == EWOULDBLOCK;
-  throw std::runtime_error(path + ": " +
-                           (is_late ? "the node does not reply" : std::strerror(errno)));
-}
-
-// False if the process of the socket has ended. The socket is deleted then.
-bool connect(const socket_handle& socket, const std::string& path) {
-  sockaddr_un address = {};
-  address.sun_family = AF_UNIX;
-  if (path.size() >= sizeof(address.sun_path)) {
-    return false;
-  }
-  path.copy(address.sun_path, path.size());
-  ::setsockopt(socket.get(), SOL_SOCKET, SO_RCVTIMEO, &reply_timeout, sizeof(reply_timeout));
-  ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &reply_timeout, sizeof(reply_timeout));
-  if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0) {
-    return true;
-  }
-  if (errno == ECONNREFUSED) {
-    casty::observe::remove_unused_socket(path);
-  } else if (errno != ENOENT) {
-    fail(path);
-  }
-  return false;
-}
-
 // Returns nothing if the process of the socket has ended.
 std::optional<std::string> ask(const std::string& path, const std::string& request) {
-  const socket_handle socket;
-  if (!connect(socket, path)) {
-    return std::nullopt;
-  }
-  const std::string line = "casty 1 " + request + "\n";
-  if (::send(socket.get(), line.data(), line.size(), MSG_NOSIGNAL) !=
-      static_cast<ssize_t>(line.size())) {
-    fail(path);
-  }
-  std::string reply;
-  char part[4096];
-  ssize_t bytes = 0;
-  while ((bytes = ::recv(socket.get(), part, sizeof(part), 0)) > 0) {
-    reply.append(part, static_cast<std::size_t>(bytes));
-  }
-  if (bytes < 0) {
-    fail(path);
-  }
-  return reply;
+  return casty::observe::ask_local_server(path, "casty 1 " + request + "\n");
 }
 
 // The program only does remoting, or has only an observer.
@@ -134,11 +69,7 @@ json::object read(const std::string& path, const std::string& reply) {
 
 // Other users could create a folder of this name where files are temporary, or sockets in a folder
 // that they can open. Nodes do not use such folders either.
-bool is_own(const std::string& folder) {
-  struct stat found = {};
-  return ::lstat(folder.c_str(), &found) == 0 && S_ISDIR(found.st_mode) &&
-         found.st_uid == ::geteuid() && (found.st_mode & (S_IRWXG | S_IRWXO)) == 0;
-}
+bool is_own(const std::string& folder) { return casty::os::is_private_folder(folder); }
 
 // XDG_RUNTIME_DIR selects one folder, if a node has created it.
 std::vector<std::string> sockets() {
@@ -260,14 +191,8 @@ node_client node_client::of_program(const std::string& name) {
 
 json::object node_client::get(const std::string& target) const { return send("get " + target); }
 
-pid_t node_client::process() const {
-  const socket_handle socket;
-  ucred peer = {};
-  socklen_t size = sizeof(peer);
-  return connect(socket, path_) &&
-                 ::getsockopt(socket.get(), SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0
-             ? peer.pid
-             : 0;
+casty::os::process_id node_client::process() const {
+  return casty::observe::process_of_local_server(path_);
 }
 
 std::string node_client::exchange(const std::string& request, std::size_t bytes_max) const {

@@ -7,10 +7,10 @@
 #include <stdexcept>
 #include <string>
 
-#include <sys/types.h>
-
 #include <boost/json/object.hpp>
 #include <boost/json/value.hpp>
+
+#include "os/process.hpp"
 
 namespace tool {
 
@@ -56,7 +56,7 @@ class node_client {
   /// Requests a view of `observe/station.hpp`.
   [[nodiscard]] boost::json::object get(const std::string& target) const;
   /// 0 if this process cannot see the process of the node.
-  [[nodiscard]] pid_t process() const;
+  [[nodiscard]] casty::os::process_id process() const;
 
  private:
   node_client() = default;

@@ -10,14 +10,11 @@
 #include <thread>
 #include <vector>
 
-#include <fcntl.h>
-#include <sys/file.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "arguments.hpp"
 #include "casty/core/error.hpp"
 #include "core/error_detail.hpp"
+#include "os/file_locks.hpp"
+#include "os/standard_streams.hpp"
 #include "persistence/sqlite/unfinished_file.hpp"
 
 namespace tool {
@@ -25,6 +22,7 @@ namespace tool {
 namespace {
 
 namespace fs = std::filesystem;
+namespace os = casty::os;
 
 [[noreturn]] void fail_file(const std::string& path) {
   throw std::runtime_error(path + ": " + std::generic_category().message(errno));
@@ -47,10 +45,7 @@ void copy_bytes(std::istream& from, const std::string& source, std::ostream& to,
 
 // Other users can create names in a temporary folder.
 bool make_own_folder(const std::string& folder) {
-  struct stat found = {};
-  return (::mkdir(folder.c_str(), S_IRWXU) == 0 || errno == EEXIST) &&
-         ::lstat(folder.c_str(), &found) == 0 && S_ISDIR(found.st_mode) &&
-         found.st_uid == ::geteuid() && (found.st_mode & (S_IRWXG | S_IRWXO)) == 0;
+  return os::create_private_folder(folder) == 0 && os::is_private_folder(folder);
 }
 
 bool is_transferring(const node_client& node) {
@@ -67,8 +62,8 @@ void remove_after_transfer(const node_client& node, const std::string& folder) {
   while (is_transferring(node) && fs::exists(folder)) {
     std::this_thread::sleep_for(std::chrono::milliseconds(500));
   }
-  const int lock = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (::flock(lock, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) {
+  const os::descriptor lock = os::open_folder(folder.c_str());
+  if (os::set_folder_lock(lock, os::lock_mode::exclusive) != EAGAIN) {
     fs::remove_all(folder);
   }
 }
@@ -76,33 +71,26 @@ void remove_after_transfer(const node_client& node, const std::string& folder) {
 }  // namespace
 
 node_files::node_files(const node_client& node)
-    : node_(node), process_(std::to_string(node.process())) {
-  std::error_code unreadable;
-  if (const std::string root = "/proc/" + process_ + "/root"; fs::is_directory(root, unreadable)) {
-    root_ = root;
-  }
-}
+    : node_(node), process_(node.process()), root_(os::root_folder_of(process_)) {}
 
 node_files::~node_files() {
   std::error_code ignored;
   if (!staging_.empty()) {
     fs::remove_all(own_staging_, ignored);
   }
-  ::close(staging_lock_);
-  ::close(staging_parent_);
 }
 
 void node_files::open_staging(const std::string& parent, const std::string& name) {
-  staging_parent_ = ::open((root_ + parent).c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC);
-  own_staging_ =
-      (root_.empty() ? parent : "/proc/self/fd/" + std::to_string(staging_parent_)) + name;
-  staging_lock_ = ::open(own_staging_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (::flock(staging_lock_, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+  staging_parent_ = os::hold_folder(root_ + parent);
+  own_staging_ = staging_parent_.path + name;
+  staging_lock_ = os::open_folder(own_staging_.c_str());
+  if (os::set_folder_lock(staging_lock_, os::lock_mode::exclusive) == EAGAIN) {
     throw std::runtime_error("another command passes a file to or from this node");
   }
   staging_ = parent + name;
   guard_.emplace([this] {
-    ::flock(staging_lock_, LOCK_UN);  // both processes share this lock
+    // Both processes share this lock.
+    (void)os::set_folder_lock(staging_lock_, os::lock_mode::released);
     remove_after_transfer(node_, own_staging_);
   });
 }
@@ -117,9 +105,8 @@ bool node_files::shares(const fs::path& path) const {
 // The name of the folder stays the same, so that a repeated command follows a running one.
 std::string node_files::staged_path() {
   const char* const chosen = std::getenv("TMPDIR");  // NOLINT(concurrency-mt-unsafe): only reads
-  std::error_code unknown;
-  const std::string working = fs::read_symlink("/proc/" + process_ + "/cwd", unknown);
-  const std::string name = "/casty-transfer-" + process_;
+  const std::string working = os::working_folder_of(process_);
+  const std::string name = "/casty-transfer-" + std::to_string(process_);
   for (const std::string& each : {std::string(chosen == nullptr ? "" : chosen),
                                   std::string("/var/tmp"), std::string("/tmp"), working}) {
     const std::string folder = each + name;
@@ -140,16 +127,16 @@ std::string node_files::staged_path() {
 
 std::string node_files::output_for(const std::string& path) {
   if (path == "-") {
-    if (::isatty(STDOUT_FILENO) != 0) {
+    if (os::is_output_a_terminal()) {
       throw usage_error("the standard output is a terminal; redirect it to a file");
     }
     return staged_path();
   }
   const std::string folder = fs::path(path).parent_path();
-  if (::access(folder.c_str(), W_OK) != 0) {
+  if (!os::may_write(folder)) {
     return path;  // only the node may be able to write there, and `fetch` then fails
   }
-  if (shares(folder) && (root_.empty() || ::access((root_ + folder).c_str(), W_OK) == 0)) {
+  if (shares(folder) && (root_.empty() || os::may_write(root_ + folder))) {
     return path;
   }
   if (fs::exists(fs::symlink_status(path))) {
@@ -174,7 +161,7 @@ void node_files::fetch(const std::string& written, const std::string& path) cons
   }
   try {
     const casty::sqlite::unfinished_file copy(path);
-    const cleanup_guard guard([&copy] { fs::remove(copy.path()); });
+    const os::cleanup_guard guard([&copy] { fs::remove(copy.path()); });
     std::ofstream target(copy.path(), std::ios::binary);
     copy_bytes(source, written, target, path);
     copy.publish();

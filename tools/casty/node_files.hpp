@@ -9,8 +9,10 @@
 #include <optional>
 #include <string>
 
-#include "cleanup_guard.hpp"
 #include "node_client.hpp"
+#include "os/cleanup_guard.hpp"
+#include "os/descriptor.hpp"
+#include "os/files.hpp"
 
 namespace tool {
 
@@ -39,14 +41,14 @@ class node_files {
   void open_staging(const std::string& parent, const std::string& name);
 
   const node_client& node_;
+  casty::os::process_id process_;
   std::string root_;     // of the node; empty: unknown
   std::string staging_;  // empty until it is needed
-  std::string process_;
   std::string own_staging_;  // the same folder, by a path that outlives the node
-  int staging_parent_ = -1;
-  int staging_lock_ = -1;
+  casty::os::held_folder staging_parent_;
+  casty::os::descriptor staging_lock_;
   unsigned staged_files_ = 0;
-  std::optional<cleanup_guard> guard_;
+  std::optional<casty::os::cleanup_guard> guard_;
 };
 
 }  // namespace tool

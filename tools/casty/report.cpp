@@ -12,6 +12,7 @@
 #include <boost/json/value_to.hpp>
 
 #include "copy_report.hpp"
+#include "core/utc_time.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "table.hpp"
 
@@ -39,11 +40,7 @@ std::string span_text(const json::value& seconds) {
 }
 
 std::string utc_text(const json::value& unix_seconds) {
-  const auto seconds = json::value_to<std::time_t>(unix_seconds);
-  std::tm parts = {};
-  ::gmtime_r(&seconds, &parts);
-  std::array<char, 32> written = {};
-  return {written.data(), std::strftime(written.data(), written.size(), "%FT%TZ", &parts)};
+  return casty::detail::utc_text(json::value_to<std::int64_t>(unix_seconds));
 }
 
 // A node counts from the moment when it first sees a status. So it has only a lower bound for the

@@ -16,6 +16,7 @@
 #include <boost/json/value_to.hpp>
 
 #include "compat/dropped_call.hpp"
+#include "core/utc_time.hpp"
 #include "node_client.hpp"
 #include "observe/query.hpp"
 #include "output.hpp"
@@ -35,12 +36,10 @@ std::string work_field(const boost::json::value& item, const char* name) {
 }
 
 std::string utc_time(std::int64_t milliseconds) {
-  const std::time_t seconds = milliseconds / 1000;
-  std::tm parts{};
+  const auto parts = casty::detail::utc_parts(milliseconds / 1000);
   std::array<char, 32> text{};
-  return ::gmtime_r(&seconds, &parts) == nullptr
-             ? "-"
-             : std::string(text.data(), std::strftime(text.data(), text.size(), "%F %T", &parts));
+  return parts ? std::string(text.data(), std::strftime(text.data(), text.size(), "%F %T", &*parts))
+               : "-";
 }
 
 // The JSON has "unanswered" for an open call, which a reader would mistake for the outcome.

@@ -7,12 +7,11 @@
 #include <system_error>
 #include <utility>
 
-#include <sys/resource.h>
-
 #include "cluster/node/credential_report.hpp"
 #include "cluster/node/store_options.hpp"
 #include "consensus/threaded_store.hpp"
 #include "net/transport/host_and_port.hpp"
+#include "os/process.hpp"
 #include "persistence/folders.hpp"
 #include "persistence/postgres/open_journal.hpp"
 #include "runtime/services/system_services.hpp"
@@ -106,10 +105,7 @@ net::transport& socket_platform::transport() noexcept {
 
 std::uint64_t socket_platform::incarnation() const noexcept { return net::new_incarnation(); }
 
-std::size_t socket_platform::descriptors_max() const noexcept {
-  rlimit limit = {};
-  return ::getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur : SIZE_MAX;
-}
+std::size_t socket_platform::descriptors_max() const noexcept { return os::descriptors_max(); }
 
 bool socket_platform::has_path(const std::string& path) {
   std::error_code failed;

@@ -8,6 +8,7 @@
 #include "casty/config/settings.hpp"
 #include "cluster/services/storage_place.hpp"
 #include "core/reject_if.hpp"
+#include "os/process.hpp"
 #include "persistence/sqlite/node_storage.hpp"
 #ifdef CASTY_HAS_POSTGRES
 #include "persistence/postgres/open_journal.hpp"
@@ -98,11 +99,7 @@ void node_hosting::configure(const cluster_options& options, const safe_defaults
     const std::string& place = config->cluster_places.begin()->second;  // FILE:LINE:COLUMN
     config_file_ = place.substr(0, place.rfind(':', place.rfind(':') - 1));
   }
-  for (const char* const path : {"/proc/sys/kernel/hostname", "/proc/sys/kernel/random/boot_id"}) {
-    std::string word;
-    std::ifstream(path) >> word;
-    machine.append(word).append(" ");
-  }
+  machine = os::machine_identity();
 }
 
 journal node_hosting::open_checked(storage_engine engine, const std::string& place,

@@ -60,7 +60,7 @@ class node_hosting {
   // As in `cluster_options`.
   std::string storage;
   std::string version;
-  /// The host name and the boot id. They tell apart nodes with the same private address.
+  /// Tells apart nodes with the same private address.
   std::string machine;
   /// Of a simulation. It gets the path or the URI.
   std::function<journal(storage_engine engine, const std::string& place)> open_simulated;

@@ -1,7 +1,5 @@
 #include "cluster/services/protocols.hpp"
 
-#include <dlfcn.h>
-
 #include <algorithm>
 #include <map>
 #include <mutex>
@@ -9,11 +7,7 @@
 
 #include "casty/cluster/system.hpp"
 #include "core/fork_locks.hpp"
-
-// Before glibc 2.34 they are in libdl, which each program with plugins has.
-#pragma weak dladdr
-#pragma weak dlerror
-#pragma weak dlopen
+#include "os/keep_loaded.hpp"
 
 namespace casty {
 
@@ -33,16 +27,6 @@ protocol_table& protocols() {
 
 [[gnu::constructor]] void hold_protocols_during_fork() {
   detail::hold_during_fork(protocols().mutex);
-}
-
-// The table outlives `dlclose`, and the actors of other binaries use its descriptors, too.
-void keep_loaded(const void* address) noexcept {
-  Dl_info binary = {};
-  if (&::dladdr != nullptr && &::dlopen != nullptr && ::dladdr(address, &binary) != 0 &&
-      ::dlopen(binary.dli_fname, RTLD_LAZY | RTLD_NOLOAD | RTLD_NODELETE) == nullptr) {
-    // NOLINTNEXTLINE(concurrency-mt-unsafe): glibc keeps this error for each thread
-    (void)::dlerror();  // the address is in the executable
-  }
 }
 
 }  // namespace
@@ -81,7 +65,8 @@ void detail::describe_protocol(const wire::protocol_descriptor& descriptor) {
   std::unique_lock lock(table.mutex);
   if (table.by_key.try_emplace(protocol, &descriptor).second) {
     lock.unlock();  // another thread may hold the lock of the loader, and describe a protocol
-    keep_loaded(&descriptor);
+    // The table outlives `dlclose`, and the actors of other binaries use its descriptors, too.
+    os::keep_loaded(&descriptor);
   }
 }
 

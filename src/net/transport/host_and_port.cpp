@@ -1,16 +1,12 @@
 #include "net/transport/host_and_port.hpp"
 
-#include <arpa/inet.h>
-#include <netdb.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
-
 #include <algorithm>
-#include <array>
 #include <cstddef>
-#include <memory>
+
+#include <boost/asio/ip/address_v6.hpp>
 
 #include "casty/core/error.hpp"
+#include "os/sockets.hpp"
 
 namespace casty::net {
 
@@ -43,11 +39,10 @@ namespace {
 // The zone of an IPv6 address is the name of an interface, in which case matters.
 std::string canonical_host(std::string host) {
   const std::size_t zone = std::min(host.find('%'), host.size());
-  in6_addr number{};
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  if (::inet_pton(AF_INET6, host.substr(0, zone).c_str(), &number) == 1 &&
-      ::inet_ntop(AF_INET6, &number, text.data(), text.size()) != nullptr) {
-    return "[" + (text.data() + host.substr(zone)) + "]";
+  boost::system::error_code is_no_number;
+  const auto number = boost::asio::ip::make_address_v6(host.substr(0, zone), is_no_number);
+  if (!is_no_number) {
+    return "[" + number.to_string() + host.substr(zone) + "]";
   }
   for (char& letter : host) {
     letter = letter >= 'A' && letter <= 'Z' ? static_cast<char>(letter - 'A' + 'a') : letter;
@@ -70,25 +65,8 @@ bool is_same_address(const std::string& one, const std::string& other) {
   return one == other || canonical_address(one) == canonical_address(other);
 }
 
-// As the resolver reads numbers, so that `127.1` is one.
 bool is_loopback(const std::string& host) {
-  if (canonical_host(host) == "localhost") {
-    return true;
-  }
-  addrinfo only_numbers{};
-  only_numbers.ai_flags = AI_NUMERICHOST;
-  only_numbers.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (::getaddrinfo(host.c_str(), nullptr, &only_numbers, &found) != 0) {
-    return false;
-  }
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owned(found, &::freeaddrinfo);
-  if (found->ai_family == AF_INET) {
-    const auto* const v4 = reinterpret_cast<const sockaddr_in*>(found->ai_addr);
-    return ntohl(v4->sin_addr.s_addr) >> 24U == IN_LOOPBACKNET;
-  }
-  return found->ai_family == AF_INET6 &&
-         IN6_IS_ADDR_LOOPBACK(&reinterpret_cast<const sockaddr_in6*>(found->ai_addr)->sin6_addr);
+  return canonical_host(host) == "localhost" || os::is_loopback_number(host);
 }
 
 }  // namespace casty::net

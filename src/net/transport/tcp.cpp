@@ -1,14 +1,9 @@
 #include "net/transport/tcp.hpp"
 
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
-#include <ctime>
 #include <utility>
 #include <vector>
-
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include <openssl/rand.h>
 #include <boost/asio/io_context.hpp>
@@ -20,10 +15,10 @@
 #include "net/transport/event_loop.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "net/transport/ip_address.hpp"
-#include "net/transport/new_socket.hpp"
 #include "net/transport/tcp_connect.hpp"
 #include "net/transport/tcp_stream.hpp"
-#include "runtime/services/boot_time_cache.hpp"
+#include "os/boot_time.hpp"
+#include "os/new_socket.hpp"
 
 namespace casty::net {
 
@@ -150,23 +145,21 @@ struct listener {
   int accept(error_code& failed) {
     for (int closed = 0; closed < closed_at_once_max; ++closed) {
       tcp::endpoint peer;
-      auto size = static_cast<socklen_t>(peer.capacity());
-      const int caller =
-          ::accept4(socket.native_handle(), peer.data(), &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
-      if (caller < 0) {
-        failed.assign(errno, boost::system::system_category());
+      os::descriptor caller =
+          os::accept_caller(socket.native_handle(), peer.data(), peer.capacity());
+      if (!caller) {
+        failed = os::last_socket_error();
         return closed;
       }
       const std::string source = source_of(peer.address());
       if (admits(source)) {
         tcp::socket made(streams.loop.context());
-        assign_new(made, protocol, caller, failed);
+        os::assign_new(made, protocol, std::move(caller), failed);
         if (!failed) {
           called(make_tcp_stream(streams, std::move(made), source));
         }
         return closed;
       }
-      ::close(caller);
     }
     return closed_at_once_max;
   }
@@ -201,7 +194,7 @@ void accept_next(const std::shared_ptr<listener>& state) {
     }
     const bool is_flooded = !failed && state->accept(failed) != 0;
     const bool is_empty = failed == asio::error::would_block;
-    if (failed && !is_empty && failed != asio::error::connection_aborted) {
+    if (failed && !os::has_no_caller(failed)) {
       state->report(failed);
       accept_after(state, accept_again_after);
     } else if (is_flooded && is_empty) {
@@ -258,7 +251,7 @@ void tcp_transport::bind(const std::string& address) {
     const tcp::endpoint local =
         *names.resolve(parts.host, parts.port, tcp::resolver::passive).begin();
     error_code failed;
-    open_socket(made, local.protocol(), failed);
+    os::open_socket(made, local.protocol(), failed);
     if (failed) {
       throw boost::system::system_error(failed);
     }
@@ -311,33 +304,9 @@ duration tcp_transport::now() const {
       std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count());
 }
 
-duration tcp_transport::boot_time() const {
-#ifdef CLOCK_BOOTTIME
-  timespec time = {};
-  if (clock_gettime(CLOCK_BOOTTIME, &time) == 0) {
-    return duration::seconds(time.tv_sec) + duration::nanoseconds(time.tv_nsec);
-  }
-#endif
-  return now();
-}
+duration tcp_transport::boot_time() const { return os::boot_time(); }
 
-// The clocks that count suspensions have no coarse variant. So this reads one again whenever the
-// coarse clock has moved, which the kernel does every 1 to 10 ms.
-duration tcp_transport::recent_boot_time() const {
-#ifdef CLOCK_MONOTONIC_COARSE
-  casty::detail::boot_time_reading& last = casty::detail::last_boot_time;
-  timespec coarse = {};
-  if (clock_gettime(CLOCK_MONOTONIC_COARSE, &coarse) == 0) {
-    // One number: comparing both fields at once would wait for their stores.
-    const std::int64_t now = coarse.tv_sec * std::int64_t{1'000'000'000} + coarse.tv_nsec;
-    if (now != last.coarse) {
-      last = {now, boot_time()};
-    }
-    return last.boot_time;
-  }
-#endif
-  return boot_time();
-}
+duration tcp_transport::recent_boot_time() const { return os::recent_boot_time(); }
 
 std::uint64_t tcp_transport::random() {
   std::uint64_t made = 0;

@@ -11,7 +11,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "net/transport/ip_address.hpp"
-#include "net/transport/new_socket.hpp"
+#include "os/new_socket.hpp"
 
 namespace casty::net {
 
@@ -56,7 +56,7 @@ class race final : public std::enable_shared_from_this<race> {
       self->end(attempt, failed || attempt->is_open() ? failed : asio::error::operation_aborted);
     };
     error_code failed;
-    open_socket(*attempt, to.protocol(), failed);
+    os::open_socket(*attempt, to.protocol(), failed);
     if (failed) {
       asio::post(context_, [ended, failed] { ended(failed); });
       return;

@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include <netinet/tcp.h>
-
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
+
+#include "os/sockets.hpp"
 
 namespace casty::net {
 
@@ -23,7 +23,7 @@ using steady = std::chrono::steady_clock;
 // How long data may stay unacknowledged, from the first retransmission. With a heartbeat every
 // second, a peer that receives nothing any more is noticed within 4 s, even if its own data still
 // arrives.
-constexpr int user_timeout_ms = 2000;
+constexpr std::chrono::seconds retransmission_time_max{2};
 constexpr std::size_t read_bytes_max = 64U << 10;
 constexpr std::size_t read_bytes_min = 512;
 // The time to handle the bytes of one read. Other streams wait meanwhile.
@@ -176,9 +176,7 @@ class tcp_stream final : public stream {
     error_code ignored;
     state_->socket.non_blocking(true, ignored);
     state_->socket.set_option(tcp::no_delay(true), ignored);
-    state_->socket.set_option(
-        asio::detail::socket_option::integer<IPPROTO_TCP, TCP_USER_TIMEOUT>(user_timeout_ms),
-        ignored);
+    os::limit_retransmissions(state_->socket.native_handle(), retransmission_time_max);
   }
   ~tcp_stream() override {
     state_->events = nullptr;

@@ -10,8 +10,6 @@
 #include <utility>
 #include <vector>
 
-#include <sys/stat.h>
-
 #include <openssl/err.h>
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
@@ -451,17 +449,9 @@ tls_session tls_context::new_session(std::string& refusal) {
   return made;
 }
 
-tls_context::stamp tls_context::stamp_of(const std::string& file) noexcept {
-  struct ::stat found = {};
-  if (::stat(file.c_str(), &found) != 0) {
-    return {};
-  }
-  return {found.st_dev, found.st_ino, found.st_size, found.st_mtim.tv_sec, found.st_mtim.tv_nsec};
-}
-
 tls_context::stamps tls_context::stamps_now() const noexcept {
-  return {stamp_of(files_.ca_file), stamp_of(files_.certificate_file), stamp_of(files_.key_file),
-          stamp_of(files_.crl_file)};
+  return {os::stamp_of(files_.ca_file), os::stamp_of(files_.certificate_file),
+          os::stamp_of(files_.key_file), os::stamp_of(files_.crl_file)};
 }
 
 }  // namespace casty::net

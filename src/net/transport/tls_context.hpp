@@ -15,6 +15,7 @@
 
 #include "net/transport/tls.hpp"
 #include "net/transport/tls_files.hpp"
+#include "os/files.hpp"
 
 namespace casty::net {
 
@@ -74,22 +75,11 @@ class tls_context {
   [[nodiscard]] std::optional<std::string> objection_to(const SSL& session);
 
  private:
-  // Tells whether a file has changed, without reading it.
-  struct stamp {
-    std::uint64_t device = 0;
-    std::uint64_t number = 0;
-    std::int64_t size = -1;
-    std::int64_t seconds = 0;
-    std::int64_t nanoseconds = 0;
-
-    friend bool operator==(const stamp&, const stamp&) = default;
-  };
-  using stamps = std::array<stamp, 4>;
+  using stamps = std::array<os::file_stamp, 4>;
 
   void replace_key_pair(tls_contents& next) const;
   void use(tls_contents next);
   [[nodiscard]] std::string own_refusal_in(SSL_CTX& context) const;
-  [[nodiscard]] static stamp stamp_of(const std::string& file) noexcept;
   [[nodiscard]] stamps stamps_now() const noexcept;
   [[nodiscard]] std::int64_t wall_clock_seconds() const;
   [[nodiscard]] std::vector<certificate_expiry> own_chain(std::int64_t now) const;

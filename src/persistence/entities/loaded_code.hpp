@@ -4,24 +4,20 @@
 
 #include <cstdint>
 #include <span>
-#include <string>
-#include <vector>
+
+#include "os/loaded_binaries.hpp"
 
 namespace casty::detail {
 
-/// The executable, or a shared library.
-struct loaded_binary {
-  std::string path;
-  std::uint64_t hash = 0;
-  std::vector<std::string> needed = {};  // the file names of the libraries that it is linked with
-};
+using os::loaded_binary;
 
 /// Combines the hashes of all binaries, whatever their folder. It leaves out the runtimes of C and
 /// C++, the dependencies of casty, and the libraries that only these need. They differ between
 /// machines, change with each security patch, and may be loaded late.
 [[nodiscard]] std::uint64_t hash_of_program(std::span<const loaded_binary> binaries);
 
-/// The same for the binaries that are loaded now.
+/// The same for the binaries that are loaded now. Where they are unknown, as on macOS, each start
+/// of a program counts as other code. That costs replays, but never gives a wrong state.
 ///
 /// @thread  Any.
 [[nodiscard]] std::uint64_t hash_of_loaded_code();

@@ -1,10 +1,5 @@
 #include "persistence/postgres/connection.hpp"
 
-#include <fcntl.h>
-#include <poll.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
 #include <cerrno>
 #include <charconv>
 #include <chrono>
@@ -14,6 +9,7 @@
 
 #include <boost/endian/conversion.hpp>
 
+#include "os/descriptor.hpp"
 #include "persistence/postgres/libpq.hpp"
 #include "runtime/services/thread_name.hpp"
 
@@ -55,16 +51,6 @@ constexpr std::string_view lock_timeout_state = "55P03";
 [[nodiscard]] std::string field_of(const pg_result* response, int field) {
   return trimmed(libpq().PQresultErrorField(response, field));
 }
-
-struct duplicate_descriptor {
-  explicit duplicate_descriptor(int original) noexcept
-      : number(::fcntl(original, F_DUPFD_CLOEXEC, 0)) {}
-  duplicate_descriptor(const duplicate_descriptor&) = delete;
-  duplicate_descriptor& operator=(const duplicate_descriptor&) = delete;
-  ~duplicate_descriptor() { ::close(number); }
-
-  int number;
-};
 
 }  // namespace
 
@@ -169,8 +155,8 @@ bool connection::is_good() const noexcept {
 // The server sends a reason, and closes the connection only when its process has ended. A write in
 // between would count as lost, although it cannot have run.
 bool connection::is_closed() {
-  pollfd socket{libpq().PQsocket(handle_.get()), POLLIN, 0};
-  while (is_good() && ::poll(&socket, 1, 0) > 0) {
+  const int socket = libpq().PQsocket(handle_.get());
+  while (is_good() && os::wait_until_ready(socket, os::readiness::to_read, 0)) {
     has_failed_ = libpq().PQconsumeInput(handle_.get()) == 0;
     (void)libpq().PQisBusy(handle_.get());  // parses the input
     has_failed_ |= is_dismissed_;
@@ -189,13 +175,11 @@ void connection::fail(std::string_view reason) {
       reason.empty() ? trimmed(libpq().PQerrorMessage(handle_.get())) : std::string(reason), false);
 }
 
-// Waits until the socket is ready for `events`, or has an error, which libpq then reports.
-void connection::wait_for(short events) {
+// Waits until the socket is ready, or has an error, which libpq then reports.
+void connection::wait_for(os::readiness wanted) {
   try {
     limit_.wait([&](int milliseconds) {
-      pollfd socket{libpq().PQsocket(handle_.get()), events, 0};
-      const int found = ::poll(&socket, 1, milliseconds);
-      return found > 0 || (found < 0 && errno != EINTR);
+      return os::wait_until_ready(libpq().PQsocket(handle_.get()), wanted, milliseconds);
     });
   } catch (const failure&) {
     has_failed_ = true;
@@ -211,7 +195,7 @@ void connection::flush() {
       fail();
     }
     // Also reads: a server that cannot send its results accepts no more statements.
-    wait_for(POLLIN | POLLOUT);
+    wait_for(os::readiness::to_read_or_write);
     if (libpq().PQconsumeInput(handle_.get()) == 0) {
       fail();
     }
@@ -221,7 +205,7 @@ void connection::flush() {
 // Returns null after the last result of a statement.
 pg_result* connection::next_result() {
   while (libpq().PQisBusy(handle_.get()) == 1) {
-    wait_for(POLLIN);
+    wait_for(os::readiness::to_read);
     if (libpq().PQconsumeInput(handle_.get()) == 0) {
       break;  // libpq returns the reason as a result
     }
@@ -275,8 +259,8 @@ std::vector<rows> connection::finish(outcome& ended) {
 // So a thread sends with blocking, and this one ends it after a timeout. libpq closes its
 // descriptor after an error, hence the duplicate. The timeout allows one second for each megabyte.
 void connection::send_large(const std::string& sql) {
-  const duplicate_descriptor socket(libpq().PQsocket(handle_.get()));
-  if (socket.number < 0 || libpq().PQsetnonblocking(handle_.get(), 0) != 0) {
+  const os::descriptor socket = os::duplicate(libpq().PQsocket(handle_.get()));
+  if (!socket || libpq().PQsetnonblocking(handle_.get(), 0) != 0) {
     fail("the socket cannot be prepared for a large write");
   }
   std::future<int> sent = std::async(std::launch::async, [handle = handle_.get(), &sql] {
@@ -289,7 +273,7 @@ void connection::send_large(const std::string& sql) {
       return sent.wait_for(std::chrono::milliseconds(milliseconds)) == std::future_status::ready;
     });
   } catch (const failure&) {
-    ::shutdown(socket.number, SHUT_RDWR);
+    os::shut_down(socket);
     has_failed_ = true;
     has_timed_out_ = true;
     throw;

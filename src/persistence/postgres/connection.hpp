@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "casty/wire/bytes.hpp"
+#include "os/sockets.hpp"
 #include "persistence/postgres/connector.hpp"
 #include "persistence/postgres/server_limits.hpp"
 #include "persistence/store_requests.hpp"
@@ -121,7 +122,7 @@ class connection {
   void send(const statement& sent);
   void send_large(const std::string& sql);
   void flush();
-  void wait_for(short events);
+  void wait_for(os::readiness wanted);
   [[nodiscard]] pg_result* next_result();
   void receive_results(outcome& to);
   [[nodiscard]] std::vector<rows> finish(outcome& ended);

@@ -1,20 +1,17 @@
 #include "persistence/postgres/libpq.hpp"
 
 #ifdef CASTY_LOADS_LIBPQ
-#include <dlfcn.h>
-#include <link.h>
-#include <pthread.h>
-#include <unistd.h>
-
 #include <atomic>
 #include <chrono>
 #include <memory>
 #include <mutex>
-#include <span>
 #include <string>
 #include <vector>
 
 #include "casty/core/error.hpp"
+#include "os/files.hpp"
+#include "os/process.hpp"
+#include "os/shared_libraries.hpp"
 
 // A weak reference is null unless the program has libpq. It also makes the linker export the
 // function from a program that contains a static libpq, where `dlsym` would not find it otherwise.
@@ -69,7 +66,7 @@ constinit thread_local bool fork_holds_libpq_loading = false;
       libpq_loading.unlock();
     }
   };
-  ::pthread_atfork(lock, unlock, unlock);
+  os::call_around_fork({lock, unlock, unlock});
 }
 
 // Not unavailable, because callers retry that error.
@@ -80,65 +77,26 @@ constinit thread_local bool fork_holds_libpq_loading = false;
                   "to LD_LIBRARY_PATH");
 }
 
-[[nodiscard]] bool folder_has(const std::string& folder, const char* file) {
-  return !folder.empty() && ::access((folder + '/' + file).c_str(), F_OK) == 0;
-}
-
-// The folders that have precedence over the libraries of the system. `dlopen` would search the
-// RUNPATH of its caller, but with a sanitizer, that caller is the sanitizer's library.
-[[nodiscard]] std::vector<std::string> preferred_libpq_folders() {
-  std::vector<std::string> folders;
-#ifdef __GLIBC__
-  Dl_info symbol{};
-  void* core = nullptr;
-  Dl_serinfo size{};
-  if (::dladdr1(&linked_libpq, &symbol, &core, RTLD_DL_LINKMAP) == 0 ||
-      ::dlinfo(core, RTLD_DI_SERINFOSIZE, &size) != 0) {
-    return folders;
-  }
-  const auto is_of_system = [](const std::string& each) { return folder_has(each, "libc.so.6"); };
-
-  // The loader lists RPATH, LD_LIBRARY_PATH and RUNPATH, and then the folders of the system.
-  std::vector<Dl_serinfo> buffer((size.dls_size / sizeof(size)) + 1, size);
-  if (::dlinfo(core, RTLD_DI_SERINFO, buffer.data()) == 0) {
-    for (const Dl_serpath& each : std::span(&buffer[0].dls_serpath[0], size.dls_cnt)) {
-      if (is_of_system(each.dls_name)) {
-        break;
-      }
-      folders.emplace_back(each.dls_name);
-    }
-  }
-  const std::string path = static_cast<const link_map*>(core)->l_name;
-  for (const std::string& each :
-       {path.substr(0, path.rfind('/')), std::string(CASTY_LIBPQ_FOLDER)}) {
-    if (each.starts_with('/') && !is_of_system(each)) {
-      folders.push_back(each);
-    }
-  }
-#endif
-  return folders;
-}
-
 [[nodiscard]] void* open_libpq() {
-  constexpr int mode = RTLD_NOW | RTLD_LOCAL;
-  if (void* const present = ::dlopen(libpq_soname, mode | RTLD_NOLOAD)) {
+  if (void* const present = os::find_loaded_library(libpq_soname)) {
     return present;
   }
   std::vector<std::string> files;
-  for (const std::string& folder : preferred_libpq_folders()) {
-    if (folder_has(folder, libpq_soname)) {
-      files.push_back(folder + '/' + libpq_soname);
+  for (const std::string& folder : os::preferred_library_folders(CASTY_LIBPQ_FOLDER)) {
+    const std::string file = folder + '/' + libpq_soname;
+    if (!folder.empty() && os::identity_of(file.c_str()).inode != 0) {
+      files.push_back(file);
     }
   }
   files.emplace_back(libpq_soname);
 
   std::string first_reason;
   for (const std::string& file : files) {
-    if (void* const library = ::dlopen(file.c_str(), mode)) {
+    std::string reason;
+    if (void* const library = os::load_library(file, reason)) {
       return library;
     }
-    const char* const reason = ::dlerror();  // NOLINT(concurrency-mt-unsafe): it is thread-local
-    if (first_reason.empty() && reason != nullptr) {
+    if (first_reason.empty()) {
       first_reason = reason;
     }
   }
@@ -149,14 +107,12 @@ constinit thread_local bool fork_holds_libpq_loading = false;
 [[nodiscard]] libpq_functions find_libpq_functions() {
   libpq_functions functions = linked_libpq;
   void* const library = functions.PQconninfoParse == nullptr ? open_libpq() : nullptr;
-  const link_map* file = nullptr;
-  const bool has_file =
-      library != nullptr && ::dlinfo(library, RTLD_DI_LINKMAP, static_cast<void*>(&file)) == 0;
-  const std::string place = has_file ? file->l_name : "the copy that the program links";
+  const std::string file = library == nullptr ? "" : os::path_of_library(library);
+  const std::string place = file.empty() ? "the copy that the program links" : file;
 
   const auto find = [&]<class Function>(Function*& function, const char* name) {
     if (library != nullptr) {
-      function = reinterpret_cast<Function*>(::dlsym(library, name));
+      function = reinterpret_cast<Function*>(os::find_symbol(library, name));
     }
     if (function == nullptr) {
       reject_libpq("is too old: " + place + " lacks " + name);

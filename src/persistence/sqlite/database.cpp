@@ -1,9 +1,5 @@
 #include "persistence/sqlite/database.hpp"
 
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <sys/sysmacros.h>
-
 #include <cerrno>
 #include <filesystem>
 #include <system_error>
@@ -11,6 +7,7 @@
 
 #include <sqlite3.h>
 
+#include "os/files.hpp"
 #include "persistence/sqlite/read_errors.hpp"
 #include "persistence/sqlite/sync_guard.hpp"
 #include "persistence/write_ahead_log.hpp"
@@ -55,13 +52,6 @@ namespace {
   }
 }
 
-// SQLite creates files that everybody may read. It gives the log the mode of the database.
-// `mknod` opens nothing: closing a descriptor would drop the locks that this process has on the
-// file.
-void create_private_file(const std::string& path) noexcept {
-  (void)::mknod(path.c_str(), S_IFREG | S_IRUSR | S_IWUSR, 0);  // SQLite reports what is wrong
-}
-
 }  // namespace
 
 void database::closer::operator()(sqlite3* open) const noexcept { ::sqlite3_close_v2(open); }
@@ -95,7 +85,8 @@ void database::reconnect() {
 
 void database::open_for_writing(const char* vfs) {
   if (vfs == nullptr) {
-    create_private_file(path_);
+    // SQLite creates files that everybody may read. It gives the log the mode of the database.
+    (void)os::create_private_file(path_);  // SQLite reports what is wrong
   }
   const placed_file opened = file_at(path_.c_str());
   sqlite3* open = nullptr;
@@ -114,6 +105,9 @@ void database::open_for_writing(const char* vfs) {
   if (vfs == nullptr) {
     lock_file(opened);
   }
+  // On macOS, only a sync with SQLITE_SYNC_FULL flushes the drive. Elsewhere the flag has no
+  // effect.
+  execute("PRAGMA fullfsync = ON");
 }
 
 // With `immutable`, SQLite creates no log, so the folder may be read-only. It would also ignore the
@@ -299,7 +293,7 @@ void database::sync_log() {
   ::sqlite3_file_control(open_.get(), "main", SQLITE_FCNTL_JOURNAL_POINTER,
                          static_cast<void*>(&log));
   if (log != nullptr && log->pMethods != nullptr &&
-      log->pMethods->xSync(log, SQLITE_SYNC_NORMAL) != SQLITE_OK) {
+      log->pMethods->xSync(log, SQLITE_SYNC_FULL) != SQLITE_OK) {
     fail_sync("its write-ahead log cannot be synced");
   }
 }
@@ -324,15 +318,9 @@ void database::report_to(detail::thread_progress& progress) noexcept {
       &progress);
 }
 
-// `stat` also asks for the times of the file. Since Linux 6.13, the next write then changes the
-// inode, which slows down its sync. `stat` remains for sandboxes that forbid `statx`.
 database::placed_file database::file_at(const char* path) {
-  if (struct statx place = {}; ::statx(AT_FDCWD, path, 0, STATX_INO, &place) == 0) {
-    return {path, makedev(place.stx_dev_major, place.stx_dev_minor), place.stx_ino};
-  }
-  struct stat found = {};
-  return ::stat(path, &found) == 0 ? placed_file{path, found.st_dev, found.st_ino}
-                                   : placed_file{path, 0, 0, errno};
+  const os::file_identity found = os::identity_of(path);
+  return {path, found.device, found.inode, found.error_number};
 }
 
 void database::remember_files() {

@@ -1,9 +1,5 @@
 #include "persistence/sqlite/file_lock.hpp"
 
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <cerrno>
 #include <map>
@@ -11,6 +7,8 @@
 #include <system_error>
 
 #include "core/fork_locks.hpp"
+#include "os/file_locks.hpp"
+#include "os/files.hpp"
 #include "persistence/sqlite/database.hpp"
 
 namespace casty::sqlite {
@@ -18,18 +16,7 @@ namespace casty::sqlite {
 namespace {
 
 // https://www.sqlite.org/fileformat2.html#the_lock_byte_page
-constexpr off_t first_lock_byte = 0x4000'0000;
-constexpr off_t lock_bytes = 512;
-
-// Returns 0, or the error.
-int set_file_lock(int descriptor, short type) noexcept {
-  struct flock range = {};
-  range.l_type = type;
-  range.l_whence = SEEK_SET;
-  range.l_start = first_lock_byte;
-  range.l_len = lock_bytes;
-  return ::fcntl(descriptor, F_OFD_SETLK, &range) == 0 ? 0 : errno;
-}
+constexpr os::byte_range lock_bytes{.first = 0x4000'0000, .count = 512};
 
 [[noreturn]] void fail_to_lock(const std::string& name, int code) {
   throw failure(errc::unavailable,
@@ -37,28 +24,10 @@ int set_file_lock(int descriptor, short type) noexcept {
                 false);
 }
 
-// Like SQLite, it avoids the numbers of closed standard streams: their output would go to the file.
-int open_for_lock(const char* path, const std::string& name, int mode) {
-  const int opened = ::open(path, mode | O_CLOEXEC);
-  if (opened < 0) {
-    fail_to_lock(name, errno);
-  }
-  if (opened > STDERR_FILENO) {
-    return opened;
-  }
-  const int moved = ::fcntl(opened, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
-  const int code = errno;
-  ::close(opened);
-  if (moved < 0) {
-    fail_to_lock(name, code);
-  }
-  return moved;
-}
-
 // The kernel does not report the process that has an open file description lock.
 struct held_file_locks {
   std::mutex mutex;
-  std::map<int, pid_t> owners;  // by descriptor
+  std::map<int, os::process_id> owners;  // by descriptor
 };
 
 // Never destroyed: a journal may outlive static objects.
@@ -72,33 +41,34 @@ held_file_locks& file_locks() {
 }
 
 bool is_locked_by_this_process(const char* path) {
-  struct stat wanted = {};
-  if (::stat(path, &wanted) != 0) {
+  const os::file_identity wanted = os::identity_of(path);
+  if (wanted.inode == 0) {
     return false;
   }
   std::unique_lock lock(file_locks().mutex);
-  const std::map<int, pid_t> owners = file_locks().owners;
+  const std::map<int, os::process_id> owners = file_locks().owners;
   lock.unlock();  // a disk may hang
   return std::ranges::any_of(owners, [&](const auto& each) {
-    struct stat held = {};
-    return each.second == ::getpid() && ::fstat(each.first, &held) == 0 &&
-           held.st_dev == wanted.st_dev && held.st_ino == wanted.st_ino;
+    return each.second == os::this_process() && os::identity_of_open_file(each.first) == wanted;
   });
 }
 
 }  // namespace
 
 file_lock::file_lock(const char* path, const std::string& name, bool allows_readers)
-    : descriptor_(open_for_lock(path, name, allows_readers ? O_RDONLY : O_RDWR)),
-      owner_(::getpid()) {
-  const int code = set_file_lock(descriptor_, allows_readers ? F_RDLCK : F_WRLCK);
+    : owner_(os::this_process()) {
+  const os::lock_mode mode = allows_readers ? os::lock_mode::shared : os::lock_mode::exclusive;
+  file_ = os::open_for_lock(path, mode);
+  if (!file_) {
+    fail_to_lock(name, errno);
+  }
+  const int code = os::set_lock(file_, mode, lock_bytes);
   if (code == 0) {
     const std::lock_guard lock(file_locks().mutex);
-    file_locks().owners[descriptor_] = owner_;
+    file_locks().owners[file_.number()] = owner_;
     return;
   }
-  ::close(descriptor_);
-  if (code != EAGAIN && code != EACCES) {
+  if (code != EAGAIN) {
     fail_to_lock(name, code);
   }
   const char* const holder =
@@ -112,12 +82,11 @@ file_lock::file_lock(const char* path, const std::string& name, bool allows_read
 file_lock::~file_lock() {
   {
     const std::lock_guard lock(file_locks().mutex);
-    file_locks().owners.erase(descriptor_);
+    file_locks().owners.erase(file_.number());
   }
-  if (::getpid() == owner_) {
-    (void)set_file_lock(descriptor_, F_UNLCK);
+  if (os::this_process() == owner_) {
+    (void)os::set_lock(file_, os::lock_mode::released, lock_bytes);
   }
-  ::close(descriptor_);
 }
 
 }  // namespace casty::sqlite

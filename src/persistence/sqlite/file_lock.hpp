@@ -2,9 +2,10 @@
 /// `file_lock`: keeps all other connections out of a SQLite file. Decision 71 has the reasons.
 #pragma once
 
-#include <sys/types.h>
-
 #include <string>
+
+#include "os/descriptor.hpp"
+#include "os/process.hpp"
 
 namespace casty::sqlite {
 
@@ -21,8 +22,8 @@ class file_lock {
   ~file_lock();
 
  private:
-  int descriptor_;
-  pid_t owner_;
+  os::descriptor file_;
+  os::process_id owner_;
 };
 
 }  // namespace casty::sqlite

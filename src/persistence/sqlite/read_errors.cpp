@@ -1,13 +1,11 @@
 #include "persistence/sqlite/read_errors.hpp"
 
-#include <fcntl.h>
-#include <unistd.h>
-
-#include <array>
 #include <cstddef>
 #include <new>
 
 #include <sqlite3.h>
+
+#include "os/files.hpp"
 
 namespace casty::sqlite {
 
@@ -43,18 +41,7 @@ watched_file* watch_of(sqlite3_file* file) noexcept {
 
 // A page in the kernel's cache would prove nothing about the disk.
 bool reads_first_page(const char* path) noexcept {
-  constexpr std::size_t page_bytes = 4096;
-  const int descriptor = path == nullptr ? -1 : ::open(path, O_RDONLY | O_CLOEXEC);
-  if (descriptor < 0) {
-    return false;
-  }
-  if (::fcntl(descriptor, F_SETFL, O_DIRECT) != 0) {
-    (void)::posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED);
-  }
-  alignas(page_bytes) std::array<char, page_bytes> page = {};
-  const bool is_read = ::pread(descriptor, page.data(), page.size(), 0) > 0;
-  ::close(descriptor);
-  return is_read;
+  return path != nullptr && os::is_first_page_readable(path);
 }
 
 int read_watched(sqlite3_file* file, void* to, int count, sqlite3_int64 offset) noexcept {

@@ -84,7 +84,7 @@ int guarded_file::confirm_log() noexcept try {
     return SQLITE_FULL;
   }
   unconfirmed_log.reset();
-  return size == 0 ? SQLITE_OK : sync(SQLITE_SYNC_NORMAL);
+  return size == 0 ? SQLITE_OK : sync(SQLITE_SYNC_FULL);
 } catch (const std::bad_alloc&) {
   return SQLITE_NOMEM;
 }

@@ -1,17 +1,12 @@
 #include "persistence/sqlite/unfinished_file.hpp"
 
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <sys/syscall.h>
-#include <unistd.h>
-
 #include <cerrno>
 #include <cstdio>
-#include <cstdlib>
 #include <filesystem>
 #include <system_error>
 
 #include "core/reject_if.hpp"
+#include "os/files.hpp"
 #include "persistence/folders.hpp"
 #include "persistence/streams/change_rules.hpp"
 
@@ -30,26 +25,21 @@ std::string unused_backup_path(const std::string& path) {
   reject_if(path.empty() || path.find('\0') != std::string::npos,
             "the path of a backup is empty, or contains a null character");
   for (const std::string& each : {path, path + "-wal"}) {
-    if (struct stat found = {}; ::lstat(each.c_str(), &found) == 0) {
+    if (std::error_code hidden; exists(std::filesystem::symlink_status(each, hidden))) {
       fail_backup(each, EEXIST);
     }
   }
   return std::filesystem::absolute(path);
 }
 
-// Fails if `to` exists. Some file systems have only one of the first two functions, or none; then
-// a file that appears at this very moment is replaced. musl has no wrapper for `renameat2`.
+// Fails if `to` exists. On some file systems, a file that appears at this very moment is replaced.
 void rename_to_unused(const std::string& from, const std::string& to) {
-  constexpr unsigned no_replace = 1;  // RENAME_NOREPLACE
-  if (::syscall(SYS_renameat2, AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), no_replace) == 0) {
-    return;
+  int code = os::rename_to_unused(from, to);
+  if (code == ENOTSUP) {
+    code = std::rename(from.c_str(), unused_backup_path(to).c_str()) == 0 ? 0 : errno;
   }
-  if (errno != EINVAL && errno != ENOSYS) {
-    fail_backup(to, errno);
-  }
-  if (::link(from.c_str(), to.c_str()) != 0 &&
-      ::rename(from.c_str(), unused_backup_path(to).c_str()) != 0) {
-    fail_backup(to, errno);
+  if (code != 0) {
+    fail_backup(to, code);
   }
 }
 
@@ -58,21 +48,21 @@ void rename_to_unused(const std::string& from, const std::string& to) {
 unfinished_file::unfinished_file(const std::string& final_path)
     : final_path_(unused_backup_path(final_path)),
       path_(final_path_ + ".partial-XXXXXX"),
-      descriptor_(::mkostemp(path_.data(), O_CLOEXEC)) {
-  if (descriptor_ < 0) {
+      file_(os::create_unique_file(path_)) {
+  if (!file_) {
     fail_backup(final_path_, errno);
   }
 }
 
 unfinished_file::~unfinished_file() {
-  ::close(descriptor_);
-  ::unlink(path_.c_str());
-  ::unlink((path_ + "-wal").c_str());
+  file_ = {};
+  (void)std::remove(path_.c_str());
+  (void)std::remove((path_ + "-wal").c_str());
 }
 
 void unfinished_file::sync() const {
-  if (::fdatasync(descriptor_) != 0) {
-    fail_backup(path_, errno);
+  if (const int code = os::sync_file(file_); code != 0) {
+    fail_backup(path_, code);
   }
 }
 
@@ -81,10 +71,10 @@ void unfinished_file::publish() const {
   rename_to_unused(path_, final_path_);
   int code = detail::sync_folder_of(final_path_);
   if (code == EACCES) {  // a folder that this user may not list cannot be opened for a sync
-    code = ::syncfs(descriptor_) == 0 ? 0 : errno;
+    code = os::sync_file_system(file_);
   }
   if (code != 0) {
-    ::unlink(final_path_.c_str());
+    (void)std::remove(final_path_.c_str());
     fail_backup(final_path_, code);
   }
 }

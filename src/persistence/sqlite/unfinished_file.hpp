@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "os/descriptor.hpp"
+
 namespace casty::sqlite {
 
 /// All functions throw `casty::error`. Destruction removes a file that was not published.
@@ -23,7 +25,7 @@ class unfinished_file {
  private:
   std::string final_path_;
   std::string path_;
-  int descriptor_;
+  os::descriptor file_;
 };
 
 }  // namespace casty::sqlite

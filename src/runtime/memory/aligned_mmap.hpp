@@ -2,11 +2,10 @@
 /// Maps memory from the operating system that is aligned to more than a page, and releases it.
 #pragma once
 
-#include <sys/mman.h>
-#include <unistd.h>
-
 #include <cstddef>
 #include <new>
+
+#include "os/pages.hpp"
 
 namespace casty::detail {
 
@@ -14,34 +13,29 @@ namespace casty::detail {
 // used.
 [[nodiscard]] inline unsigned char* map_aligned(std::size_t bytes, std::size_t alignment) {
   // The mapping is larger than needed. Both ends are cut off.
-  void* mapped = ::mmap(nullptr, bytes + alignment, PROT_READ | PROT_WRITE,
-                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-  if (mapped == MAP_FAILED) {
+  void* mapped = os::map_pages(bytes + alignment);
+  if (mapped == nullptr) {
     throw std::bad_alloc();
   }
   auto* begin = static_cast<unsigned char*>(mapped);
   const std::size_t padding = -reinterpret_cast<std::size_t>(begin) % alignment;
   if (padding != 0) {
-    ::munmap(begin, padding);
+    os::unmap_pages(begin, padding);
   }
   if (alignment - padding != 0) {
-    ::munmap(begin + padding + bytes, alignment - padding);
+    os::unmap_pages(begin + padding + bytes, alignment - padding);
   }
   return begin + padding;
 }
 
-[[nodiscard]] inline std::size_t system_page_bytes() noexcept {
-  return static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
-}
-
 // Releases the memory of the pages that lie completely within the range. They then contain zeros.
-// `madvise` refuses a range that begins within a page, and extends a range that ends within one.
+// The system refuses a range that begins within a page, and extends a range that ends within one.
 inline void release_pages(void* begin, std::size_t bytes,
-                          std::size_t page_bytes = system_page_bytes()) noexcept {
+                          std::size_t page_bytes = os::page_bytes()) noexcept {
   const std::size_t padding = -reinterpret_cast<std::size_t>(begin) % page_bytes;
   if (bytes >= padding + page_bytes) {
-    ::madvise(static_cast<unsigned char*>(begin) + padding,
-              (bytes - padding) / page_bytes * page_bytes, MADV_DONTNEED);
+    os::discard_pages(static_cast<unsigned char*>(begin) + padding,
+                      (bytes - padding) / page_bytes * page_bytes);
   }
 }
 

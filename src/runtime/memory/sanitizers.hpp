@@ -15,12 +15,16 @@
 
 #include <cstddef>
 
-// Null in a process without the sanitizer.
+// Null in a process without the sanitizer. The linker of macOS refuses such references, so there
+// casty supports the sanitizer only if it is built with it.
+#if defined(__ELF__) || defined(CASTY_RUNTIME_ASAN)
+#define CASTY_FINDS_SANITIZERS 1
 extern "C" {
 [[gnu::weak]] void __asan_poison_memory_region(const volatile void* at, std::size_t bytes);
 [[gnu::weak]] void __asan_unpoison_memory_region(const volatile void* at, std::size_t bytes);
 [[gnu::weak]] void __lsan_register_root_region(const void* at, std::size_t bytes);
 }
+#endif
 
 namespace casty::detail {
 
@@ -30,6 +34,8 @@ inline constexpr bool is_built_with_address_sanitizer = true;
 inline constexpr bool is_built_with_address_sanitizer = false;
 #endif
 
+#ifdef CASTY_FINDS_SANITIZERS
+
 [[nodiscard]] inline bool has_address_sanitizer() noexcept {
   return &__asan_poison_memory_region != nullptr;
 }
@@ -37,7 +43,6 @@ inline constexpr bool is_built_with_address_sanitizer = false;
 [[nodiscard]] inline bool has_leak_sanitizer() noexcept {
   return &__lsan_register_root_region != nullptr;
 }
-[[nodiscard]] inline bool blocks_bypass_the_pool() noexcept { return has_leak_sanitizer(); }
 
 inline void poison(void* at, std::size_t bytes) noexcept {
   if (has_address_sanitizer()) [[unlikely]] {
@@ -57,5 +62,17 @@ inline void search_for_pointers(const void* at, std::size_t bytes) noexcept {
     __lsan_register_root_region(at, bytes);
   }
 }
+
+#else
+
+[[nodiscard]] inline bool has_address_sanitizer() noexcept { return false; }
+[[nodiscard]] inline bool has_leak_sanitizer() noexcept { return false; }
+inline void poison(void* /*at*/, std::size_t /*bytes*/) noexcept {}
+inline void unpoison(void* /*at*/, std::size_t /*bytes*/) noexcept {}
+inline void search_for_pointers(const void* /*at*/, std::size_t /*bytes*/) noexcept {}
+
+#endif
+
+[[nodiscard]] inline bool blocks_bypass_the_pool() noexcept { return has_leak_sanitizer(); }
 
 }  // namespace casty::detail

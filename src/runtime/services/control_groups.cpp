@@ -1,7 +1,6 @@
 // cgroups(7) and proc(5) describe the files.
 #include "runtime/services/control_groups.hpp"
-
-#include <unistd.h>
+#include "os/pages.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -89,8 +88,7 @@ std::vector<control_group> control_groups(const std::string& root, const std::st
 
 // A group without a limit has "max" or a huge number in its file.
 std::int64_t usable_memory(const std::string& root) {
-  const std::int64_t pages = ::sysconf(_SC_PHYS_PAGES);
-  std::int64_t smallest = pages > 0 ? pages * ::sysconf(_SC_PAGESIZE) : INT64_MAX;
+  std::int64_t smallest = os::physical_memory_bytes();
   for (const control_group& each : control_groups(root, "memory")) {
     const char* const file =
         each.version == cgroup_version::two ? "/memory.max" : "/memory.limit_in_bytes";

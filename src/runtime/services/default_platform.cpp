@@ -1,13 +1,7 @@
 #include "runtime/services/default_platform.hpp"
 
-#include <linux/futex.h>
-#include <sys/syscall.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
-#include <ctime>
 #include <random>
 #include <string>
 #include <system_error>
@@ -15,8 +9,8 @@
 
 #include "casty/core/error.hpp"
 #include "core/mix_bits.hpp"
+#include "os/word_waits.hpp"
 #include "runtime/memory/brief_wait.hpp"
-#include "runtime/services/boot_time_cache.hpp"
 #include "runtime/services/futex_word.hpp"
 #include "runtime/services/processor_count.hpp"
 #include "runtime/services/thread_name.hpp"
@@ -46,8 +40,6 @@ constexpr duration parking_interruptions_max = duration::milliseconds(4);
 constexpr unsigned skipped_rests = 16;
 
 }  // namespace
-
-__attribute__((tls_model("initial-exec"))) constinit thread_local boot_time_reading last_boot_time;
 
 // A worker's thread parks at the futex `is_woken`, or in the I/O driver. A thread that wakes it may
 // choose the wrong one, so both check `is_woken` first.
@@ -282,23 +274,9 @@ void default_platform::notify(const std::uint32_t& word) noexcept {
 }
 
 bool futex_wait(const std::uint32_t& word, std::uint32_t value, duration until) noexcept {
-  const std::int64_t at = std::max<std::int64_t>(until.count(), 0);
-  timespec deadline{};
-  deadline.tv_sec = at / 1'000'000'000;
-  deadline.tv_nsec = at % 1'000'000'000;
-  while (__atomic_load_n(&word, __ATOMIC_ACQUIRE) == value) {
-    const long ended =
-        ::syscall(SYS_futex, &word, FUTEX_WAIT_BITSET_PRIVATE, value,
-                  until == duration::max() ? nullptr : &deadline, nullptr, FUTEX_BITSET_MATCH_ANY);
-    if (ended != 0 && errno == ETIMEDOUT) {
-      return __atomic_load_n(&word, __ATOMIC_ACQUIRE) != value;
-    }
-  }
-  return true;
+  return os::wait_for_change(word, value, std::chrono::nanoseconds(until.count()));
 }
 
-void futex_notify(const std::uint32_t& word) noexcept {
-  ::syscall(SYS_futex, &word, FUTEX_WAKE_PRIVATE, INT32_MAX, nullptr, nullptr, 0);
-}
+void futex_notify(const std::uint32_t& word) noexcept { os::wake_waiters(word); }
 
 }  // namespace casty::detail

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "casty/runtime/platform.hpp"
+#include "os/threads.hpp"
 #include "runtime/services/loop_thread.hpp"
-#include "runtime/services/thread_attributes.hpp"
 
 namespace casty::detail {
 
@@ -54,7 +54,7 @@ struct default_platform final : clock, scheduler, random {
   // that do not exist yet.
   std::vector<std::unique_ptr<worker_thread>> threads_;
   const unsigned shared_;
-  const thread_attributes attributes_;
+  const os::thread_attributes attributes_;
   std::atomic<unsigned> io_worker_{0};
   worker_loop* loops_ = nullptr;
   std::atomic<std::uint32_t> running_{0};

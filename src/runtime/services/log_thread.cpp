@@ -1,10 +1,7 @@
 #include "runtime/services/log_thread.hpp"
 
-#include <signal.h>
 #include <spdlog/details/log_msg_buffer.h>
 #include <spdlog/sinks/stdout_color_sinks.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <atomic>
 #include <chrono>
@@ -19,6 +16,9 @@
 #include <vector>
 
 #include "core/fork_locks.hpp"
+#include "os/process.hpp"
+#include "os/signals.hpp"
+#include "os/standard_streams.hpp"
 #include "runtime/services/thread_name.hpp"
 
 namespace casty::detail {
@@ -31,30 +31,6 @@ using spdlog::details::log_msg_buffer;
 constexpr std::size_t queued_bytes_max = 1U << 20;
 constexpr const char* line_pattern = "%Y-%m-%d %H:%M:%S.%e %^%l%$ %v";
 constexpr duration end_timeout = duration::seconds(1);
-
-// Threads inherit the mask of the thread that starts them.
-class blocked_signals {
- public:
-  blocked_signals() noexcept {
-    sigset_t blocked;
-    sigfillset(&blocked);
-    ::pthread_sigmask(SIG_SETMASK, &blocked, &previous_);
-  }
-  blocked_signals(const blocked_signals&) = delete;
-  blocked_signals& operator=(const blocked_signals&) = delete;
-  ~blocked_signals() { ::pthread_sigmask(SIG_SETMASK, &previous_, nullptr); }
-
- private:
-  sigset_t previous_ = {};
-};
-
-// Children inherit the variable, also with another standard error: see systemd.exec(5).
-bool is_stderr_the_journal() {
-  const char* const stream = std::getenv("JOURNAL_STREAM");
-  struct stat found = {};
-  return stream != nullptr && ::fstat(STDERR_FILENO, &found) == 0 &&
-         stream == std::to_string(found.st_dev) + ':' + std::to_string(found.st_ino);
-}
 
 // The journal of systemd removes this prefix from the line: see sd-daemon(3).
 const char* priority_prefix(spdlog::level::level_enum level) noexcept {
@@ -70,16 +46,17 @@ const char* priority_prefix(spdlog::level::level_enum level) noexcept {
 class stderr_writer {
  public:
   // With SIGPIPE blocked, a write to a closed pipe fails, and does not end the process.
-  stderr_writer() : process_(::getpid()) {
+  stderr_writer() : process_(os::this_process()) {
     stderr_.set_pattern(line_pattern);
-    const blocked_signals blocked;
-    std::thread([this] {
-      name_this_thread("casty-log");
-      run();
-    }).detach();
+    os::call_without_signals([this] {
+      std::thread([this] {
+        name_this_thread("casty-log");
+        run();
+      }).detach();
+    });
   }
 
-  [[nodiscard]] bool is_of_this_process() const noexcept { return process_ == ::getpid(); }
+  [[nodiscard]] bool is_of_this_process() const noexcept { return process_ == os::this_process(); }
 
   void push(const log_msg& line) {
     {
@@ -142,8 +119,8 @@ class stderr_writer {
     }
   }
 
-  const pid_t process_;
-  const bool has_priorities_ = is_stderr_the_journal();
+  const os::process_id process_;
+  const bool has_priorities_ = os::is_stderr_the_journal();
   spdlog::level::level_enum pattern_level_ = spdlog::level::off;
   // Without spdlog's global lock of the console, which a child of `fork` could inherit locked.
   spdlog::sinks::stderr_color_sink_st stderr_;

@@ -1,11 +1,11 @@
 #include "runtime/services/loop_thread.hpp"
 
-#include <pthread.h>
-
 #include <algorithm>
 #include <chrono>
 #include <new>
+#include <optional>
 
+#include "os/threads.hpp"
 #include "runtime/services/default_platform.hpp"
 #include "runtime/services/futex_word.hpp"
 
@@ -15,14 +15,14 @@ namespace {
 
 // Unlike a `thread_local`, a key takes no static thread-local storage, and its value is still
 // valid when the main thread runs static destructors.
-constinit pthread_key_t loop_thread_key = {};
+constinit std::atomic<os::thread_key> loop_thread_key = {};
 constinit std::atomic<bool> has_loop_thread_key = false;
 
 }  // namespace
 
 loop_thread* loop_thread::current() noexcept {
   return has_loop_thread_key.load(std::memory_order_acquire)
-             ? static_cast<loop_thread*>(::pthread_getspecific(loop_thread_key))
+             ? static_cast<loop_thread*>(os::thread_value(loop_thread_key))
              : nullptr;
 }
 
@@ -34,11 +34,12 @@ std::shared_ptr<loop_thread> loop_thread::of_caller() {
     const std::shared_ptr<loop_thread> ended = std::move(static_cast<loop_thread*>(value)->self_);
     ended->has_ended_.store(true);
   };
-  static const bool has_key = ::pthread_key_create(&loop_thread_key, end) == 0;
+  static const std::optional<os::thread_key> key = os::new_thread_key(end);
   auto made = std::make_shared<loop_thread>();
-  if (!has_key || ::pthread_setspecific(loop_thread_key, made.get()) != 0) {
+  if (!key || !os::set_thread_value(*key, made.get())) {
     throw std::bad_alloc();
   }
+  loop_thread_key = *key;
   has_loop_thread_key.store(true, std::memory_order_release);
   made->self_ = made;
   return made;

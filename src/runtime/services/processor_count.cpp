@@ -1,14 +1,11 @@
 #include "runtime/services/processor_count.hpp"
 
-#include <sched.h>
-
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <fstream>
-#include <thread>
 
+#include "os/threads.hpp"
 #include "runtime/services/control_groups.hpp"
 
 namespace casty::detail {
@@ -30,14 +27,6 @@ std::int64_t quota_in(const std::string& folder, cgroup_version version) {
   return quota > 0 && period > 0 ? (quota - 1) / period + 1 : no_quota;
 }
 
-unsigned processors_in_affinity_mask() noexcept {
-  std::array<cpu_set_t, 8> mask = {};  // Linux supports up to 8,192 processors
-  if (::sched_getaffinity(0, sizeof(mask), mask.data()) != 0) {
-    return std::thread::hardware_concurrency();
-  }
-  return static_cast<unsigned>(CPU_COUNT_S(sizeof(mask), mask.data()));
-}
-
 }  // namespace
 
 std::optional<unsigned> processor_quota(const std::string& root) {
@@ -49,7 +38,7 @@ std::optional<unsigned> processor_quota(const std::string& root) {
 }
 
 unsigned usable_processors(const std::string& root) {
-  const unsigned allowed = std::max(processors_in_affinity_mask(), 1U);
+  const unsigned allowed = std::max(os::allowed_processors(), 1U);
   return std::min(allowed, processor_quota(root).value_or(allowed));
 }
 

@@ -2,11 +2,11 @@
 /// Names the threads of casty for `top`, `gdb` and profilers.
 #pragma once
 
-#include <sys/prctl.h>
-
 #include <array>
 #include <cstddef>
 #include <cstdio>
+
+#include "os/threads.hpp"
 
 namespace casty::detail {
 
@@ -17,14 +17,14 @@ inline constexpr std::size_t thread_name_bytes_max = 16;
 template <std::size_t Bytes>
   requires(Bytes <= thread_name_bytes_max)
 void name_this_thread(const char (&name)[Bytes]) noexcept {
-  ::prctl(PR_SET_NAME, name);
+  os::set_thread_name(name);
 }
 
 /// Appends `number` to the name. Digits beyond the limit are cut off.
 inline void name_this_thread(const char* prefix, unsigned number) noexcept {
   std::array<char, 2 * thread_name_bytes_max> name = {};
   (void)std::snprintf(name.data(), name.size(), "%s%u", prefix, number);
-  ::prctl(PR_SET_NAME, name.data());
+  os::set_thread_name(name.data());
 }
 
 }  // namespace casty::detail

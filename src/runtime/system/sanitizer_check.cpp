@@ -8,9 +8,11 @@
 #include "casty/runtime/system.hpp"
 #include "runtime/memory/sanitizers.hpp"
 
+#ifdef __ELF__
 // Null in a process without the thread sanitizer.
 // NOLINTNEXTLINE(bugprone-reserved-identifier,readability-identifier-naming)
 extern "C" [[gnu::weak]] void __tsan_acquire(void* address);
+#endif
 
 namespace casty::detail {
 
@@ -31,6 +33,14 @@ constexpr bool annotates_containers = false;
 
 constexpr int status_of_race = 66;  // as the thread sanitizer has it
 
+bool has_thread_sanitizer() noexcept {
+#ifdef __ELF__
+  return &__tsan_acquire != nullptr;
+#else
+  return is_built_with_thread_sanitizer;
+#endif
+}
+
 bool has_sanitizer_option(const char* variable, std::string_view option) noexcept {
   const char* const options = std::getenv(variable);  // NOLINT(concurrency-mt-unsafe): only reads
   return options != nullptr && std::string_view(options).find(option) != std::string_view::npos;
@@ -40,7 +50,7 @@ bool has_sanitizer_option(const char* variable, std::string_view option) noexcep
 
 void check_thread_sanitizer() noexcept {
   static constinit std::atomic<bool> is_written = false;
-  if (is_built_with_thread_sanitizer || &__tsan_acquire == nullptr || is_written.exchange(true)) {
+  if (is_built_with_thread_sanitizer || !has_thread_sanitizer() || is_written.exchange(true)) {
     return;
   }
   (void)std::fputs(

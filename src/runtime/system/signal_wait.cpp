@@ -1,15 +1,16 @@
 #include "runtime/system/signal_wait.hpp"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <atomic>
 #include <csignal>
+#include <cstdlib>
 #include <mutex>
 #include <thread>
 #include <utility>
 
 #include "casty/core/error.hpp"
+#include "os/process.hpp"
+#include "os/signals.hpp"
 #include "runtime/services/loop_thread.hpp"
 #include "runtime/services/node_link.hpp"
 #include "runtime/system/engine.hpp"
@@ -32,13 +33,13 @@ constinit std::atomic<signal_clock::time_point> interrupt_repetitions_end =
     signal_clock::time_point();
 
 // The status that a shell reports for a process that a signal has ended.
-void exit_as_by_signal(int number) { ::_exit(128 + number); }
+void exit_as_by_signal(int number) { std::_Exit(128 + number); }
 
 void handle_signal(int number) {
   if (number != SIGINT || waiting_systems.load() != 0 ||
       signal_clock::now() < interrupt_repetitions_end.load()) {
     handler_of_asio.load()(number);
-  } else if (::getpid() == 1) {
+  } else if (os::this_process() == 1) {
     exit_as_by_signal(number);
   } else {
     (void)std::signal(number, SIG_DFL);
@@ -46,26 +47,21 @@ void handle_signal(int number) {
   }
 }
 
-void install_signal_handler(void (*handler)(int)) noexcept {
-  struct sigaction action = {};
-  action.sa_handler = handler;
-  action.sa_flags = SA_RESTART;  // a further SIGTERM must not fail the system calls of a hook
-  ::sigaction(SIGINT, &action, nullptr);
-  ::sigaction(SIGTERM, &action, nullptr);
+// A further SIGTERM does not fail the system calls of a hook.
+void install_signal_handler(os::signal_handler handler) noexcept {
+  os::set_handler(SIGINT, handler);
+  os::set_handler(SIGTERM, handler);
 }
 
 }  // namespace
 
 void let_signals_end_first_process() noexcept {
-  if (::getpid() != 1) {
+  if (os::this_process() != 1) {
     return;
   }
   for (const int signal : {SIGINT, SIGTERM}) {
-    struct sigaction action = {};
-    if (::sigaction(signal, nullptr, &action) == 0 && action.sa_handler == SIG_DFL) {
-      action.sa_handler = &exit_as_by_signal;
-      action.sa_flags = 0;
-      ::sigaction(signal, &action, nullptr);
+    if (os::handler_of(signal) == SIG_DFL) {
+      os::set_handler(signal, &exit_as_by_signal);
     }
   }
 }
@@ -81,9 +77,7 @@ signal_wait::signal_wait() : signals_(context_, SIGINT, SIGTERM) {
   ++waiting_systems;
   const std::lock_guard lock(handler_mutex);
   if (handler_users++ == 0) {
-    struct sigaction installed = {};
-    ::sigaction(SIGINT, nullptr, &installed);
-    handler_of_asio.store(installed.sa_handler);
+    handler_of_asio.store(os::handler_of(SIGINT));
     install_signal_handler(&handle_signal);
   }
 }

@@ -26,7 +26,7 @@ byte_range released_of(byte_range range, std::size_t page_bytes) {
 
 TEST_CASE("runtime/memory/aligned_mmap: only whole pages are released, whatever their size") {
   for (const std::size_t factor : {1U, 4U, 16U}) {
-    const std::size_t page = factor * casty::detail::system_page_bytes();
+    const std::size_t page = factor * casty::os::page_bytes();
     CAPTURE(page);
 
     CHECK(released_of({page, 2 * page}, page) == byte_range(page, 2 * page));

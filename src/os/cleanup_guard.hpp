@@ -1,12 +1,12 @@
 /// @file
-/// Removes temporary copies of data if a signal ends this program.
+/// Removes temporary copies of data if a signal ends the program `casty`.
 #pragma once
 
 #include <functional>
 
-#include <sys/types.h>
+#include "os/process.hpp"
 
-namespace tool {
+namespace casty::os {
 
 /// No handler runs after SIGKILL, so a child process waits for the end of this program. It calls
 /// `clean` unless the guard was destroyed before. After SIGHUP, SIGINT, SIGQUIT and SIGTERM, the
@@ -29,7 +29,7 @@ class cleanup_guard {
 
   const cleanup_guard* outer_ = nullptr;
   int socket_ = -1;
-  pid_t child_ = -1;
+  process_id child_ = -1;
 };
 
-}  // namespace tool
+}  // namespace casty::os

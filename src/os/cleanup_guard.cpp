@@ -1,20 +1,37 @@
-#include "cleanup_guard.hpp"
+#include "os/cleanup_guard.hpp"
 
 #include <array>
 #include <atomic>
 #include <csignal>
 #include <cstdlib>
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-namespace tool {
+#include "os/forms.hpp"
+
+namespace casty::os {
 
 namespace {
 
 std::atomic<const cleanup_guard*> innermost_guard = nullptr;
+
+bool open_socket_pair(std::array<int, 2>& ends) noexcept {
+#if CASTY_OS_LINUX
+  return ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) == 0;
+#else
+  if (::socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data()) != 0) {
+    return false;
+  }
+  for (const int each : ends) {
+    ::fcntl(each, F_SETFD, FD_CLOEXEC);
+  }
+  return true;
+#endif
+}
 
 // Its own session protects the child from a SIGKILL for the whole job. A pipeline must not wait
 // for the child, so it closes the standard streams.
@@ -37,13 +54,13 @@ std::atomic<const cleanup_guard*> innermost_guard = nullptr;
 
 cleanup_guard::cleanup_guard(const std::function<void()>& clean) : outer_(innermost_guard) {
   std::array<int, 2> ends = {};
-  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) {
+  if (!open_socket_pair(ends)) {
     return;
   }
   // The child keeps all signals blocked, because a service manager sends them to each process.
   sigset_t blocked = {};
   sigset_t previous = {};
-  ::sigfillset(&blocked);
+  sigfillset(&blocked);
   ::pthread_sigmask(SIG_SETMASK, &blocked, &previous);
   child_ = ::fork();
   if (child_ == 0) {
@@ -83,4 +100,4 @@ void cleanup_guard::on_signal(int number) {
   ::_exit(128 + number);  // the first process of a container survives its own signal
 }
 
-}  // namespace tool
+}  // namespace casty::os

@@ -1,0 +1,67 @@
+/// @file
+/// What `std::filesystem` lacks: syncs, private files, and the identity of a file.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "os/descriptor.hpp"
+
+namespace casty::os {
+
+struct file_identity {
+  std::uint64_t device = 0;
+  std::uint64_t inode = 0;  // 0 if there is no file
+  int error_number = 0;     // why there is no inode
+
+  friend bool operator==(const file_identity&, const file_identity&) = default;
+};
+[[nodiscard]] file_identity identity_of(const char* path) noexcept;
+[[nodiscard]] file_identity identity_of_open_file(int file) noexcept;
+
+/// Tells whether a file has changed, without reading it.
+struct file_stamp {
+  file_identity identity = {};
+  std::int64_t size = -1;
+  std::int64_t seconds = 0;
+  std::int64_t nanoseconds = 0;
+
+  friend bool operator==(const file_stamp&, const file_stamp&) = default;
+};
+[[nodiscard]] file_stamp stamp_of(const std::string& path) noexcept;
+
+[[nodiscard]] bool may_write(const std::string& path) noexcept;
+/// Reads the first page of a file from the disk itself, and not from the kernel's cache.
+[[nodiscard]] bool is_first_page_readable(const char* path) noexcept;
+
+/// Makes the content of a file durable. That includes the cache of the drive.
+[[nodiscard]] int sync_file(const descriptor& file) noexcept;
+/// Makes the names in a folder durable.
+[[nodiscard]] int sync_folder(const char* path) noexcept;
+/// Makes everything on the file system of this file durable.
+[[nodiscard]] int sync_file_system(const descriptor& file) noexcept;
+
+/// Creates an empty file that only this user can open, unless the name is taken.
+[[nodiscard]] int create_private_file(const std::string& path) noexcept;
+/// Like `create_private_file`. It replaces the "XXXXXX" at the end of `path`, so that the name is
+/// new.
+[[nodiscard]] descriptor create_unique_file(std::string& path) noexcept;
+[[nodiscard]] int create_unique_folder(std::string& path) noexcept;
+/// Also returns 0 if the name is taken. So `is_private_folder` must follow.
+[[nodiscard]] int create_private_folder(const std::string& path) noexcept;
+/// True for a folder, and not a link, that belongs to this user and that nobody else can open.
+[[nodiscard]] bool is_private_folder(const std::string& path) noexcept;
+
+/// Gives a file the name `to`, and fails with EEXIST if that is taken. `from` may remain as a
+/// second name. Returns ENOTSUP if the file system cannot do that in one step.
+[[nodiscard]] int rename_to_unused(const std::string& from, const std::string& to) noexcept;
+
+/// A folder whose `path` stays valid if the path under which it was opened depends on a process
+/// that ends.
+struct held_folder {
+  descriptor handle;
+  std::string path;
+};
+[[nodiscard]] held_folder hold_folder(const std::string& path);
+
+}  // namespace casty::os
