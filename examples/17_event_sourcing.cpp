@@ -4,6 +4,8 @@
 #include <filesystem>
 #include <memory>
 
+#include <unistd.h>
+
 #include "event_sourced_account.hpp"
 
 // A journal that can be read but not written.

@@ -8,10 +8,10 @@
 #include <cstdlib>
 #include <exception>
 #include <filesystem>
+#include <future>
 #include <map>
 #include <mutex>
 #include <string>
-#include <thread>
 
 #include <unistd.h>
 
@@ -104,9 +104,10 @@ void run_cluster(const std::string& folder, Turnover& turnover, int deposits_so_
   project_accounts(system, shards, turnover);
   turnover.print_after(deposits_so_far + 2);
 
-  std::array<std::jthread, 3> stopping;  // all nodes at the same time
+  std::array<std::future<bool>, 3> stopping;  // all nodes at the same time
   for (std::size_t each = 0; each < nodes.size(); ++each) {
-    stopping.at(each) = std::jthread([&node = nodes.at(each)] { (void)node.system.terminate(); });
+    stopping.at(each) = std::async(std::launch::async,
+                                   [&node = nodes.at(each)] { return node.system.terminate(); });
   }
 }
 // end of part

@@ -9,7 +9,6 @@
 #include <latch>
 #include <stdexcept>
 #include <string>
-#include <thread>
 
 #include "casty/ddata.hpp"
 
@@ -80,7 +79,7 @@ void consume(const Jobs& jobs, const std::future<void>& stopped) {
 // After a signal, the node waits for the current job, for half of `shutdown_deadline_seconds`.
 void serve(casty::clustered_actor_system& node, const Jobs& jobs) {
   std::promise<void> stopped;
-  const std::jthread consumer(consume, jobs, stopped.get_future());
+  const auto consumer = std::async(std::launch::async, consume, jobs, stopped.get_future());
   (void)node.run_until_signal();
   stopped.set_value();
 }
@@ -127,7 +126,7 @@ void produce_and_serve(casty::clustered_actor_system& node, pid_t other_consumer
     run(*returned);
   }
   const auto hook = node.before_termination("example", [] { terminating().count_down(); });
-  const std::jthread producer(produce, jobs);
+  const auto producer = std::async(std::launch::async, produce, jobs);
   serve(node, jobs);
 }
 

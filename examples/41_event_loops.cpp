@@ -67,11 +67,14 @@ void in_game_loop(casty::actor_system& system) {
   // end of part
 }
 
+// macOS cannot pin threads.
 void pin_to_current_core() {
+#ifdef __linux__
   cpu_set_t cores;
   CPU_ZERO(&cores);
   CPU_SET(sched_getcpu(), &cores);
   pthread_setaffinity_np(pthread_self(), sizeof(cores), &cores);
+#endif
 }
 
 void on_pinned_thread(casty::actor_system& system) {

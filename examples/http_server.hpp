@@ -39,14 +39,17 @@ class http_server {
         address_(acceptor_.local_endpoint()),
         respond_(std::move(respond)) {
     asio::co_spawn(io_, accept(), asio::detached);
-    thread_ = std::jthread([this] {
+    thread_ = std::thread([this] {
       const auto work = asio::make_work_guard(io_);
       io_.run();
     });
   }
   http_server(const http_server&) = delete;
   http_server& operator=(const http_server&) = delete;
-  ~http_server() { io_.stop(); }
+  ~http_server() {
+    io_.stop();
+    thread_.join();
+  }
 
   [[nodiscard]] const tcp::endpoint& address() const noexcept { return address_; }
 
@@ -111,5 +114,5 @@ class http_server {
   handler respond_;
   std::shared_ptr<casty::termination_hold> hold_ = std::make_shared<casty::termination_hold>();
   std::set<tcp::socket*> idle_;
-  std::jthread thread_;
+  std::thread thread_;
 };

@@ -1,4 +1,5 @@
 utf8proc = dependency('libutf8proc', required: get_option('examples'))
+iconv = dependency('iconv')
 
 # All sources except the program and its options. The tests link them, too.
 ledger_sources = [
@@ -62,13 +63,13 @@ if utf8proc.found() and libcrypto.found() and libssl.found()
     ledger_sources,
     cpp_args: casty_warnings,
     include_directories: [ledger_include, public],
-    dependencies: [public_dependencies, libcrypto, libpq, sqlite, utf8proc],
+    dependencies: [public_dependencies, iconv, libcrypto, libpq, sqlite, utf8proc],
     override_options: lightly_optimized,
   )
   ledger_core_dep = declare_dependency(
     include_directories: ledger_include,
     link_with: ledger_core,
-    dependencies: [libcrypto, libpq, sqlite, utf8proc],
+    dependencies: [iconv, libcrypto, libpq, sqlite, utf8proc],
   )
   ledger = executable(
     'ledger',

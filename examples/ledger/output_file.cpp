@@ -131,6 +131,15 @@ void output_file::flush() {
 
 void output_file::complete() {
   flush();
+#ifdef F_FULLFSYNC
+  // On macOS, `fsync` leaves the data in the cache of the drive.
+  if (::fcntl(descriptor_, F_FULLFSYNC) == 0) {
+    return;
+  }
+  if (errno != ENOTSUP && errno != ENOTTY && errno != EINVAL) {
+    fail();
+  }
+#endif
   // Some file systems do not support syncing a single file. This is not an error.
   if (::fsync(descriptor_) != 0 && errno != EINVAL && errno != ENOSYS) {
     fail();

@@ -1,13 +1,19 @@
 #include "ledger/signals.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <system_error>
 
 #include <poll.h>
-#include <sys/signalfd.h>
-#include <unistd.h>
 
 namespace ledger {
+
+namespace {
+
+// A wait looks for signals this often.
+constexpr std::chrono::milliseconds signal_check_interval{20};
+
+}  // namespace
 
 signals::signals() {
   ::signal(SIGPIPE, SIG_IGN);
@@ -23,29 +29,32 @@ signals::signals() {
   pthread_sigmask(SIG_BLOCK, &ending, &previous_mask_);
   sigdelset(&previous_mask_, SIGINT);
   sigdelset(&previous_mask_, SIGTERM);
-  arrivals_ = ::signalfd(-1, &ending, SFD_CLOEXEC | SFD_NONBLOCK);
-  if (arrivals_ < 0) {
-    throw std::system_error(errno, std::generic_category(), "signalfd");
-  }
 }
 
-signals::~signals() {
-  pthread_sigmask(SIG_SETMASK, &previous_mask_, nullptr);
-  ::close(arrivals_);
-}
+signals::~signals() { pthread_sigmask(SIG_SETMASK, &previous_mask_, nullptr); }
 
 void signals::check() {
-  signalfd_siginfo arrived = {};
-  if (::read(arrivals_, &arrived, sizeof arrived) == static_cast<ssize_t>(sizeof arrived)) {
-    pthread_sigmask(SIG_SETMASK, &previous_mask_, nullptr);
-    throw interrupted{static_cast<int>(arrived.ssi_signo)};
+  sigset_t pending;
+  sigpending(&pending);
+  for (const int each : {SIGINT, SIGTERM}) {
+    if (sigismember(&pending, each) == 1) {
+      sigset_t taken;
+      sigemptyset(&taken);
+      sigaddset(&taken, each);
+      int arrived = each;
+      sigwait(&taken, &arrived);
+      pthread_sigmask(SIG_SETMASK, &previous_mask_, nullptr);
+      throw interrupted{arrived};
+    }
   }
 }
 
 void signals::pause(std::chrono::milliseconds time) {
-  pollfd waited = {arrivals_, POLLIN, 0};
-  (void)::poll(&waited, 1, static_cast<int>(time.count()));
-  check();
+  do {
+    (void)::poll(nullptr, 0, static_cast<int>(std::min(time, signal_check_interval).count()));
+    check();
+    time -= signal_check_interval;
+  } while (time.count() > 0);
 }
 
 void signals::wait_readable(int descriptor) { wait(descriptor, POLLIN); }
@@ -53,17 +62,17 @@ void signals::wait_readable(int descriptor) { wait(descriptor, POLLIN); }
 void signals::wait_writable(int descriptor) { wait(descriptor, POLLOUT); }
 
 void signals::wait(int descriptor, short events) {
-  pollfd waited[] = {{descriptor, events, 0}, {arrivals_, POLLIN, 0}};
+  pollfd waited = {descriptor, events, 0};
   do {
-    if (::poll(waited, 2, -1) < 0 && errno != EINTR) {
+    if (::poll(&waited, 1, static_cast<int>(signal_check_interval.count())) < 0 && errno != EINTR) {
       throw std::system_error(errno, std::generic_category(), "poll");
     }
     check();
-  } while (waited[0].revents == 0);
+  } while (waited.revents == 0);
 }
 
 // The kernel delivers a signal to the only thread that does not block it. The other threads must
-// block it from their start, so that later signals reach `arrivals_`.
+// block it from their start, so that later signals wait for `check`.
 signals::not_caught::not_caught(const signals& caught)
     : thread_([this, &caught] {
         pthread_sigmask(SIG_SETMASK, &caught.previous_mask_, nullptr);

@@ -56,7 +56,6 @@ class signals {
   void wait(int descriptor, short events);
 
   sigset_t previous_mask_ = {};
-  int arrivals_ = -1;  // readable when a signal has arrived
 };
 
 }  // namespace ledger

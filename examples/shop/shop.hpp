@@ -80,15 +80,15 @@ inline casty::entity_behavior<Order> order(const Bank& bank) {
 // end of part
 
 inline casty::entity_behavior<Wallet> wallet() {
-  using context = casty::entity_context<Wallet, Booked>;
+  using wallet_context = casty::entity_context<Wallet, Booked>;
   return behaviors::entity(Cents{0},
       casty::on_event<Booked>([](Cents& balance, Booked e) { balance += e.cents; }),
       casty::on_command<Wallet>(
-          [](context& ctx, Cents balance, const TopUp& m) {
+          [](wallet_context& ctx, Cents balance, const TopUp& m) {
             ctx.persist(Booked{m.cents});
             return balance + m.cents;
           },
-          [](context& ctx, Cents balance, const Charge& m) {
+          [](wallet_context& ctx, Cents balance, const Charge& m) {
             ctx.outbox().tell<Settle>(orders[m.order], m.cents <= balance);
             ctx.persist(Booked{m.cents <= balance ? -m.cents : 0});
           },
@@ -98,12 +98,12 @@ inline casty::entity_behavior<Wallet> wallet() {
 // The messages of an order arrive in their order, so `Remove` never comes before its `Add`.
 inline casty::entity_behavior<List> list() {
   using Change = casty::protocol<Add, Remove>;
-  using context = casty::entity_context<List, Change>;
+  using list_context = casty::entity_context<List, Change>;
   return behaviors::entity(Ids{},
       casty::on_event<Change>([](Ids& ids, const Add& e) { ids.insert(e.order); },
                               [](Ids& ids, const Remove& e) { ids.erase(e.order); }),
-      casty::on_command<List>([](context& ctx, const Add& m) { ctx.persist(m); },
-                              [](context& ctx, const Remove& m) { ctx.persist(m); },
+      casty::on_command<List>([](list_context& ctx, const Add& m) { ctx.persist(m); },
+                              [](list_context& ctx, const Remove& m) { ctx.persist(m); },
                               [](const Ids& ids, const GetOrders&) { return ids; }));
 }
 

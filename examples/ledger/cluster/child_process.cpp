@@ -2,7 +2,10 @@
 
 #include <array>
 #include <cerrno>
+#include <climits>
 #include <csignal>
+#include <cstdint>
+#include <filesystem>
 #include <system_error>
 #include <utility>
 
@@ -10,6 +13,11 @@
 #include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#ifdef __APPLE__
+#include <mach-o/dyld.h>
+
+extern char** environ;
+#endif
 
 namespace ledger {
 
@@ -24,7 +32,10 @@ void check(int error, const std::string& operation) {
 // The ends for reading and for writing.
 std::pair<int, int> make_pipe() {
   std::array<int, 2> ends{};
-  check(::pipe2(ends.data(), O_CLOEXEC) == 0 ? 0 : errno, "pipe2");
+  check(::pipe(ends.data()) == 0 ? 0 : errno, "pipe");
+  for (const int each : ends) {
+    ::fcntl(each, F_SETFD, FD_CLOEXEC);  // no other thread starts programs
+  }
   ::fcntl(ends[0], F_SETFL, O_NONBLOCK);
   return {ends[0], ends[1]};
 }
@@ -34,6 +45,17 @@ int status_in(int waited) noexcept {
 }
 
 }  // namespace
+
+std::string path_of_this_program() {
+#ifdef __APPLE__
+  std::array<char, PATH_MAX> path{};
+  auto bytes = static_cast<std::uint32_t>(path.size());
+  check(::_NSGetExecutablePath(path.data(), &bytes) == 0 ? 0 : ENAMETOOLONG, "the program's path");
+  return path.data();
+#else
+  return std::filesystem::read_symlink("/proc/self/exe");
+#endif
+}
 
 pipe_reader::pipe_reader(pipe_reader&& other) noexcept
     : descriptor_(std::exchange(other.descriptor_, -1)), text_(std::move(other.text_)) {}
@@ -65,8 +87,11 @@ std::vector<std::string> pipe_reader::lines() {
 }
 
 child_process::child_process(const std::vector<std::string>& command) {
+  std::vector<std::string> words;
+#ifdef __linux__
   // setpriv belongs to util-linux, which each Linux system has.
-  std::vector<std::string> words = {"setpriv", "--pdeathsig", "TERM"};
+  words = {"setpriv", "--pdeathsig", "TERM"};
+#endif
   words.insert(words.end(), command.begin(), command.end());
   std::vector<char*> arguments;
   for (std::string& each : words) {

@@ -10,6 +10,8 @@
 
 namespace ledger {
 
+[[nodiscard]] std::string path_of_this_program();
+
 /// The end of a pipe that a program writes to.
 class pipe_reader {
  public:

@@ -57,16 +57,26 @@ failover_probe::failover_probe(casty::clustered_actor_system& node,
                    has_failed_.notify_one();
                  }
                })),
-      thread_([this](const std::stop_token& stop) { run(stop); }) {}
+      thread_([this] { run(); }) {}
 
-void failover_probe::run(const std::stop_token& stop) {
-  while (!stop.stop_requested()) {
+failover_probe::~failover_probe() {
+  {
+    const std::lock_guard lock(guard_);
+    is_ending_ = true;
+  }
+  has_failed_.notify_one();
+  thread_.join();
+}
+
+void failover_probe::run() {
+  while (!is_ending_) {
     std::unique_lock lock(guard_);
-    if (!has_failed_.wait_for(lock, stop, start_accounts_after,
-                              [this] { return !failed_.empty(); })) {
+    has_failed_.wait_for(lock, start_accounts_after,
+                         [this] { return is_ending_ || !failed_.empty(); });
+    if (failed_.empty()) {
       lock.unlock();
-      if (!runs_accounts_ && !stop.stop_requested()) {
-        (void)ask(sample_, stop);
+      if (!runs_accounts_ && !is_ending_) {
+        (void)ask(sample_);
       }
       continue;
     }
@@ -74,12 +84,12 @@ void failover_probe::run(const std::stop_token& stop) {
     failed_.pop_front();
     lock.unlock();
 
-    for (auto silent = ask(sample_, stop); !silent.empty(); silent = ask(silent, stop)) {
+    for (auto silent = ask(sample_); !silent.empty(); silent = ask(silent)) {
       // The pause limits the rate of asks that fail at once. Only a stop ends it early.
       lock.lock();
-      has_failed_.wait_for(lock, stop, retry_after, [] { return false; });
+      has_failed_.wait_for(lock, retry_after, [this] { return is_ending_.load(); });
       lock.unlock();
-      if (stop.stop_requested()) {
+      if (is_ending_) {
         return;
       }
     }
@@ -87,8 +97,7 @@ void failover_probe::run(const std::stop_token& stop) {
   }
 }
 
-std::vector<std::string> failover_probe::ask(const std::vector<std::string>& names,
-                                             const std::stop_token& stop) {
+std::vector<std::string> failover_probe::ask(const std::vector<std::string>& names) {
   std::vector<casty::future<Balance>> replies;
   replies.reserve(names.size());
   for (const std::string& name : names) {
@@ -96,7 +105,7 @@ std::vector<std::string> failover_probe::ask(const std::vector<std::string>& nam
   }
   std::vector<std::string> silent;
   for (std::size_t at = 0; at < names.size(); ++at) {
-    if (stop.stop_requested() || !replies[at].wait()) {
+    if (is_ending_ || !replies[at].wait()) {
       silent.push_back(names[at]);
     }
   }

@@ -7,7 +7,6 @@
 #include <cstddef>
 #include <deque>
 #include <mutex>
-#include <stop_token>
 #include <string>
 #include <thread>
 #include <vector>
@@ -36,22 +35,25 @@ class failover_probe {
   ///                       the sample regularly, because a short file may not reach every node.
   failover_probe(casty::clustered_actor_system& node, casty::sharded_ref<ShardedAccount> accounts,
                  std::vector<std::string> sample, const std::atomic<bool>& runs_accounts);
+  failover_probe(const failover_probe&) = delete;
+  failover_probe& operator=(const failover_probe&) = delete;
+  ~failover_probe();
 
  private:
-  void run(const std::stop_token& stop);
+  void run();
   // Returns the accounts that have not replied.
-  [[nodiscard]] std::vector<std::string> ask(const std::vector<std::string>& names,
-                                             const std::stop_token& stop);
+  [[nodiscard]] std::vector<std::string> ask(const std::vector<std::string>& names);
 
   casty::clustered_actor_system& node_;
   casty::sharded_ref<ShardedAccount> accounts_;
   std::vector<std::string> sample_;
   const std::atomic<bool>& runs_accounts_;
   std::mutex guard_;
-  std::condition_variable_any has_failed_;
+  std::condition_variable has_failed_;
+  std::atomic<bool> is_ending_ = false;
   std::deque<std::string> failed_;  // addresses of members
   casty::scoped_subscription removed_;
-  std::jthread thread_;
+  std::thread thread_;
 };
 
 }  // namespace ledger

@@ -157,7 +157,7 @@ class cluster_run {
   [[nodiscard]] child_process start(unsigned number) const {
     const std::string journal =
         files_ ? "sqlite:" + files_->file_of(number) : "postgres:" + journal_.where;
-    std::vector<std::string> command = {std::filesystem::read_symlink("/proc/self/exe"),
+    std::vector<std::string> command = {path_of_this_program(),
                                         "node",
                                         options_.input,
                                         "--config",

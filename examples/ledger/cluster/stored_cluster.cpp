@@ -3,7 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <deque>
-#include <thread>
+#include <future>
 #include <utility>
 #include <vector>
 
@@ -58,10 +58,11 @@ class stored_cluster final : public stored_journal {
   }
   // The nodes leave together. Otherwise each one would hand its shards to the next one.
   ~stored_cluster() override {
-    std::vector<std::jthread> leaving;
+    std::vector<std::future<bool>> leaving;
     leaving.reserve(nodes_.size());
     for (reading_node& each : nodes_) {
-      leaving.emplace_back([&each] { (void)each.system.terminate(); });
+      leaving.push_back(
+          std::async(std::launch::async, [&each] { return each.system.terminate(); }));
     }
   }
 
