@@ -22,6 +22,7 @@ python = find_program('python3')
 versions_min = {
   'gcc': '12',
   'clang': '19',
+  'appleclang': '17',
   'boost': '1.81',
   'cereal': '1.3.2',
   'spdlog': '1.10',
@@ -34,10 +35,12 @@ versions_min = {
 # The end of each error about a missing compiler or dependency.
 remedy = '; docs/installing.md shows how to get it, also without root'
 
-if cpp.version().version_compare('<' + versions_min.get(cpp.get_id(), '0'))
+# Apple numbers its clang in its own way.
+compiler = cpp.get_define('__apple_build_version__') != '' ? 'appleclang' : cpp.get_id()
+if cpp.version().version_compare('<' + versions_min.get(compiler, '0'))
   error(
     'casty needs g++ @0@ or later, or clang @1@ or later, but the compiler is @2@ @3@'.format(
-      versions_min['gcc'], versions_min['clang'], cpp.get_id(), cpp.version(),
+      versions_min['gcc'], versions_min['clang'], compiler, cpp.version(),
     ) + remedy,
   )
 endif
@@ -89,6 +92,23 @@ cereal = found.get('cereal', declare_dependency())
 spdlog = found['spdlog']
 sqlite = found['sqlite3']
 tomlplusplus = found['tomlplusplus']
+is_linux = host_machine.system() == 'linux'
+uses_libcxx = cpp.get_define('_LIBCPP_VERSION', prefix: '#include <version>') != ''
+# Distributions of Linux compile these two with libstdc++. Their headers also work alone.
+if is_linux and uses_libcxx
+  if spdlog.type_name() == 'pkgconfig'
+    has_own_fmt = cpp.has_header('spdlog/fmt/bundled/format.h', dependencies: spdlog)
+    spdlog = declare_dependency(
+      compile_args: [
+        '-I' + spdlog.get_variable('includedir'),
+        has_own_fmt ? [] : ['-DSPDLOG_FMT_EXTERNAL', '-DFMT_HEADER_ONLY'],
+      ],
+    )
+  endif
+  if tomlplusplus.type_name() == 'pkgconfig'
+    tomlplusplus = declare_dependency(compile_args: '-I' + tomlplusplus.get_variable('includedir'))
+  endif
+endif
 cli11 = found.get('CLI11', [])
 public_dependencies = [threads, boost.partial_dependency(compile_args: true, includes: true), cereal]
 

@@ -59,10 +59,10 @@ foreach file : ['index.html', 'icon.svg', 'page.css', 'page.js', 'parts.js', 'vi
 endforeach
 configure_file(input: 'observe/page/page_files.hpp.in', output: '@BASENAME@', configuration: page_files)
 
-# A shared casty-core opens libpq at the first connection: see decision 104.
+# On Linux, a shared casty-core opens libpq at the first connection: see decision 104.
 libpq_needs = [libpq]
 libpq_defines = []
-if shared and libpq.found()
+if shared and libpq.found() and is_linux
   libpq_needs = [libpq.partial_dependency(compile_args: true, includes: true), dependency('dl')]
   libpq_folder = libpq.get_variable(pkgconfig: 'libdir', default_value: '')
   libpq_defines = ['-DCASTY_LOADS_LIBPQ', '-DCASTY_LIBPQ_FOLDER="@0@"'.format(libpq_folder)]
@@ -96,16 +96,17 @@ version_parts = meson.project_version().split('.')
 soversion = version_parts[0] == '0' ? '0.' + version_parts[1] : version_parts[0]
 
 exports = meson.current_source_dir() / 'exports.map'
-exports_args = cpp.get_supported_link_arguments('-Wl,--version-script=' + exports)
+is_macos = host_machine.system() == 'darwin'
 
 # Programs do not replace casty's functions, so calls within a library are direct. The last flag
 # overrides a -fvisibility=hidden of the project that builds casty.
-symbol_args = ['-fno-semantic-interposition', '-fno-plt', '-fvisibility=default']
-library_link_args = [
-  exports_args,
-  # nodelete: the log's thread and signal handlers outlive `dlclose`.
-  cpp.get_supported_link_arguments('-Wl,-Bsymbolic-functions', '-Wl,-z,nodelete'),
-]
+symbol_args = [is_macos ? [] : ['-fno-semantic-interposition', '-fno-plt'], '-fvisibility=default']
+# nodelete: the log's thread and signal handlers outlive `dlclose`. Only ELF has these flags.
+library_link_args = is_macos ? [] : cpp.get_supported_link_arguments(
+  '-Wl,--version-script=' + exports, '-Wl,-Bsymbolic-functions', '-Wl,-z,nodelete',
+)
+# In a search path for libraries, the folder of the binary itself.
+own_folder = is_macos ? '@loader_path' : '$ORIGIN'
 
 # casty's headers include those of Boost and cereal. Neither has a file for pkg-config, so that of
 # casty-core has their flags. Downloaded headers are installed with casty.
@@ -177,7 +178,7 @@ foreach name : ['core', 'observe'] + (has_cluster ? ['cluster', 'ddata', 'http']
     'build_by_default': installs_all or not meson.is_subproject(),
     'install': installs_all,
     # The search path of a program does not apply to the libraries that only another library needs.
-    'install_rpath': name == 'core' ? '' : '$ORIGIN',
+    'install_rpath': name == 'core' ? '' : own_folder,
   }
   # pkg-config fails, even for --cflags, when a package of Requires.private is not installed. Meson
   # lists the dependencies of a `library` there. It omits them for a `shared_library`, whose users need

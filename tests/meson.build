@@ -1,5 +1,7 @@
 doctest = dependency('doctest', required: get_option('tests'))
-rapidcheck = dependency('rapidcheck', required: get_option('tests'))
+# Distributions compile RapidCheck with libstdc++. Only three test cases need it.
+lacks_rapidcheck = uses_libcxx
+rapidcheck = lacks_rapidcheck ? declare_dependency() : dependency('rapidcheck', required: get_option('tests'))
 if not (doctest.found() and rapidcheck.found())
   message('doctest or rapidcheck is missing: no tests are built')
   subdir_done()
@@ -13,6 +15,8 @@ test_args = [
   casty_warnings,
   '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS',
   sanitized ? '-DCASTY_SANITIZED' : [],
+  lacks_rapidcheck ? '-DCASTY_WITHOUT_RAPIDCHECK' : [],
+  uses_libcxx ? '-D_LIBCPP_ENABLE_EXPERIMENTAL' : [],  # for std::jthread
   sanitized or not is_optimized ? '-DCASTY_FEW_SEEDS' : [],
 ]
 
@@ -865,6 +869,9 @@ foreach name, listed : unit_tests
 endforeach
 
 subdir('planted_bugs')
+
+# tools/test --with libcxx preloads it.
+shared_module('small_stacks', 'support/small_stacks.cpp', dependencies: threads, build_by_default: false)
 
 # `std::expected` needs C++23. Meson 1.0 has no such `cpp_std`, so the flag is passed directly.
 if cpp.has_header_symbol('expected', 'std::unexpect', args: '-std=c++2b')

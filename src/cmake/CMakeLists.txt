@@ -40,7 +40,8 @@ function(casty_library part)
   casty_configure(${target} ${part})
   # Programs do not replace casty's functions, so calls within a library are direct. The last flag
   # overrides a -fvisibility=hidden of the project.
-  target_compile_options(${target} PRIVATE -fno-semantic-interposition -fno-plt -fvisibility=default)
+  target_compile_options(${target} PRIVATE
+    "$<$<NOT:$<PLATFORM_ID:Darwin>>:-fno-semantic-interposition;-fno-plt>" -fvisibility=default)
   set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE ON VISIBILITY_INLINES_HIDDEN OFF)
   if(NOT PROJECT_IS_TOP_LEVEL)
     set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL ON)  # built only if it is linked
@@ -51,9 +52,11 @@ function(casty_library part)
     set(exports "${casty_root}/src/exports.map")
     set_target_properties(${target} PROPERTIES
       VERSION ${PROJECT_VERSION} SOVERSION ${soversion} LINK_DEPENDS "${exports}" DEFINE_SYMBOL "")
-    # nodelete: the log's thread and signal handlers outlive `dlclose`.
-    target_link_options(${target} PRIVATE
-      "LINKER:--version-script=${exports}" LINKER:-Bsymbolic-functions LINKER:-z,nodelete)
+    # nodelete: the log's thread and signal handlers outlive `dlclose`. Only ELF has these flags.
+    if(NOT APPLE)
+      target_link_options(${target} PRIVATE
+        "LINKER:--version-script=${exports}" LINKER:-Bsymbolic-functions LINKER:-z,nodelete)
+    endif()
   endif()
 endfunction()
 

@@ -13,6 +13,7 @@ endfunction()
 
 casty_version_min(gcc casty_GNU_min)
 casty_version_min(clang casty_Clang_min)
+casty_version_min(appleclang casty_AppleClang_min)
 if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS "${casty_${CMAKE_CXX_COMPILER_ID}_min}")
   message(FATAL_ERROR
     "casty needs g++ ${casty_GNU_min} or later, or clang ${casty_Clang_min} or later, but the compiler "
@@ -129,12 +130,33 @@ function(casty_use_libpq target)
   target_link_libraries(${target} PRIVATE ${CMAKE_DL_LIBS})
 endfunction()
 
+# Distributions of Linux compile spdlog and toml++ with libstdc++. Their headers also work alone.
+function(casty_use_headers_with_libcxx name)
+  include(CheckCXXSymbolExists)
+  set(CMAKE_REQUIRED_QUIET ON)
+  check_cxx_symbol_exists(_LIBCPP_VERSION cstddef casty_uses_libcxx)
+  get_target_property(is_imported ${casty_${name}} IMPORTED)
+  if(NOT casty_uses_libcxx OR NOT is_imported OR NOT CMAKE_SYSTEM_NAME STREQUAL "Linux")
+    return()
+  endif()
+  add_library(casty-headers-${name} INTERFACE)
+  target_include_directories(casty-headers-${name} SYSTEM INTERFACE
+    "$<TARGET_PROPERTY:${casty_${name}},INTERFACE_INCLUDE_DIRECTORIES>")
+  get_target_property(definitions ${casty_${name}} INTERFACE_COMPILE_DEFINITIONS)
+  if(definitions MATCHES "SPDLOG_FMT_EXTERNAL")
+    target_compile_definitions(casty-headers-${name} INTERFACE SPDLOG_FMT_EXTERNAL FMT_HEADER_ONLY)
+  endif()
+  set(casty_${name} casty-headers-${name} PARENT_SCOPE)
+endfunction()
+
 find_package(Threads REQUIRED)
 casty_require(boost Boost PACKAGE Boost CONFIG TARGETS Boost::headers Boost::boost HEADERS .)
 casty_require(cereal cereal PACKAGE cereal CONFIG TARGETS cereal::cereal HEADERS include)
 casty_require(spdlog spdlog PACKAGE spdlog CONFIG TARGETS spdlog::spdlog HEADERS include)
 casty_require(tomlplusplus toml++
   PACKAGE tomlplusplus CONFIG TARGETS tomlplusplus::tomlplusplus HEADERS include)
+casty_use_headers_with_libcxx(spdlog)
+casty_use_headers_with_libcxx(tomlplusplus)
 casty_require(sqlite3 SQLite PACKAGE SQLite3 TARGETS SQLite3::SQLite3 SQLite::SQLite3 HEADERS .)
 if(CASTY_CLI)
   casty_require(CLI11 CLI11 PACKAGE CLI11 CONFIG TARGETS CLI11::CLI11 HEADERS include)

@@ -142,6 +142,18 @@ class Wrap(Project):
 
         self.assert_one_error(result, "casty/meson.build.* ERROR:", f"{COMPILERS_NEEDED} gcc 11")
 
+    def test_apples_clang_has_its_own_oldest_version(self):
+        results = {}
+        for major in (16, 17):
+            script = self.folder / f"clang-{major}"
+            version = f"-U__clang_major__ -D__clang_major__={major} -D__apple_build_version__=1"
+            write(script, f'#!/bin/sh\nexec g++ -w -D__clang__ {version} "$@"\n')
+            script.chmod(0o755)
+            header = ROOT / "include/casty/meta/requirements.hpp"
+            results[major], _ = attempt(script, "-std=c++20", "-fsyntax-only", "-xc++", header)
+
+        self.assertEqual(results, {16: 1, 17: 0})
+
     def test_a_missing_dependency_is_named_with_its_version(self):
         result = self.set_up(["core"], "--force-fallback-for=casty,spdlog")
 

@@ -7,7 +7,9 @@
 #include <vector>
 
 #include <doctest/doctest.h>
+#ifndef CASTY_WITHOUT_RAPIDCHECK
 #include <rapidcheck.h>
+#endif
 
 #include "casty/core/error.hpp"
 
@@ -20,6 +22,7 @@ static_assert(wire::portable_number<bool>);
 static_assert(!wire::portable_number<long double>);
 static_assert(!wire::portable_number<wchar_t>);
 
+#ifndef CASTY_WITHOUT_RAPIDCHECK
 TEST_CASE("wire/bytes: a varint round-trips, in as few bytes as possible") {
   CHECK(rc::check([](std::uint64_t number, std::uint8_t shift) {
     number >>= shift % 64;
@@ -35,6 +38,7 @@ TEST_CASE("wire/bytes: a varint round-trips, in as few bytes as possible") {
     RC_ASSERT(reader.left() == 0U);
   }));
 }
+#endif
 
 TEST_CASE("wire/bytes: the bytes behind a varint change neither its value nor its errors") {
   for (unsigned shift = 0; shift < 64; ++shift) {

@@ -15,7 +15,9 @@
 #include <vector>
 
 #include <doctest/doctest.h>
+#ifndef CASTY_WITHOUT_RAPIDCHECK
 #include <rapidcheck.h>
+#endif
 #include <boost/hana/adapt_struct.hpp>
 
 #include "casty/core/error.hpp"
@@ -218,6 +220,7 @@ TEST_CASE("wire/codec: elements with equal keys keep their order") {
   CHECK(round_trip(set) == set);
 }
 
+#ifndef CASTY_WITHOUT_RAPIDCHECK
 TEST_CASE("wire/codec: random values round-trip") {
   CHECK(rc::check([](const std::vector<std::string>& texts, const std::map<int, double>& numbers,
                      const std::vector<std::uint64_t>& longs) {
@@ -226,6 +229,7 @@ TEST_CASE("wire/codec: random values round-trip") {
     RC_ASSERT(round_trip(longs) == longs);
   }));
 }
+#endif
 
 TEST_CASE("wire/codec: truncated values and extra bytes are refused") {
   Everything value;

@@ -7,7 +7,9 @@
 #include <string_view>
 
 #include <doctest/doctest.h>
+#ifndef CASTY_WITHOUT_RAPIDCHECK
 #include <rapidcheck.h>
+#endif
 #include <boost/hana/define_struct.hpp>
 
 #include "support/json_types.hpp"
@@ -230,6 +232,7 @@ TEST_CASE("wire/json: values that JSON lacks stay valid text") {
   CHECK(from_json<std::chrono::sys_seconds>(to_json(never)) == never);
 }
 
+#ifndef CASTY_WITHOUT_RAPIDCHECK
 TEST_CASE("wire/json: round trips are exact") {
   CHECK(rc::check([](std::uint64_t bits, std::int64_t count, const std::vector<std::uint8_t>& bytes,
                      const std::vector<std::uint8_t>& letters) {
@@ -248,6 +251,7 @@ TEST_CASE("wire/json: round trips are exact") {
     RC_ASSERT(from_json<Everything>(to_json(value, {bits % 2 == 0})) == value);
   }));
 }
+#endif
 
 struct Titled {
   const std::string title;

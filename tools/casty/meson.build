@@ -10,6 +10,6 @@ casty_tool = executable(
   override_options: levels[units['casty']['level']],
   install: installs,
   # It starts without LD_LIBRARY_PATH in any prefix.
-  install_rpath: '$ORIGIN/..' / get_option('libdir'),
+  install_rpath: own_folder / '..' / get_option('libdir'),
 )
 installed_targets += casty_tool

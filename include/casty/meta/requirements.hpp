@@ -11,6 +11,8 @@
 #if defined(CASTY_ANY_COMPILER) || defined(__clang_analyzer__) || defined(__INTELLISENSE__) || \
     defined(__EDG__)
 #define CASTY_COMPILER_FITS 1
+#elif defined(__apple_build_version__)
+#define CASTY_COMPILER_FITS (__clang_major__ >= 17)  // of Xcode 16.3, which is based on clang 19
 #elif defined(__clang__)
 #define CASTY_COMPILER_FITS (__clang_major__ >= 19)
 #else
