@@ -2,6 +2,11 @@
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 
+# macOS has bash 3.2. Before 4.4, bash takes an empty array for an unset variable.
+if [ $((100 * BASH_VERSINFO[0] + BASH_VERSINFO[1])) -lt 404 ]; then
+  set +u
+fi
+
 debian=$([ ! -f /etc/os-release ] || (. /etc/os-release && echo "${VERSION_ID:-}"))
 
 # The folder of an active conda environment with build tools, as tools/environment.yml describes one.
@@ -23,6 +28,20 @@ fi
 uses_apt=false
 if [ -z "$environment" ] && command -v apt-get >/dev/null && command -v dpkg-query >/dev/null; then
   uses_apt=true
+fi
+
+uses_homebrew=false
+if [ -z "$environment" ] && [ "$(uname -s)" = Darwin ]; then
+  uses_homebrew=true
+  if homebrew=$(brew --prefix 2>/dev/null); then
+    # Apple's compiler does not search Homebrew's folders, and Homebrew keeps two packages apart.
+    export BOOST_ROOT=${BOOST_ROOT:-$homebrew}
+    export CPLUS_INCLUDE_PATH=$homebrew/include${CPLUS_INCLUDE_PATH:+:$CPLUS_INCLUDE_PATH}
+    for package in libpq sqlite; do
+      PKG_CONFIG_PATH=$homebrew/opt/$package/lib/pkgconfig${PKG_CONFIG_PATH:+:$PKG_CONFIG_PATH}
+    done
+    export PKG_CONFIG_PATH
+  fi
 fi
 
 # libboost-dev of Debian 12 is Boost 1.74, which is too old.
@@ -84,9 +103,50 @@ build() {
   with_short_progress ninja -C "$@"
 }
 
+# homebrew_name PACKAGE: prints nothing for a package of Debian that a Mac does without.
+homebrew_name() {
+  case $1 in
+    cmake | meson) echo "$1" ;;
+    doctest-dev) echo doctest ;;
+    libboost*) echo boost ;;
+    libcereal-dev) echo cereal ;;
+    libcli11-dev) echo cli11 ;;
+    libpq-dev) echo libpq ;;
+    libspdlog-dev) echo spdlog ;;
+    libsqlite3-dev) echo sqlite ;;
+    libssl-dev) echo openssl@3 ;;
+    libtomlplusplus-dev) echo tomlplusplus ;;
+    libutf8proc-dev) echo utf8proc ;;
+    ninja-build) echo ninja ;;
+    pkg-config) echo pkgconf ;;
+  esac
+}
+
+# require_from_homebrew PACKAGE...: takes the names of Debian, and exits if a package is missing.
+require_from_homebrew() {
+  local installed missing=() package name
+  installed=$(brew list --formula -1 2>/dev/null || true)
+  for package in "$@"; do
+    name=$(homebrew_name "$package")
+    if [ -n "$name" ] && ! grep -qxF "$name" <<<"$installed"; then
+      missing+=("$name")
+    fi
+  done
+  if [ ${#missing[@]} -ne 0 ]; then
+    echo 'These packages are missing. Homebrew (https://brew.sh) can install them:' >&2
+    echo "  brew install ${missing[*]}" >&2
+    exit 2
+  fi
+}
+
 # install_missing PACKAGE...: installs packages of Debian, as root or through sudo. Without apt or
 # without that right, it installs nothing: the dependencies may be there anyway, and Meson decides.
+# On a Mac, it names the missing packages.
 install_missing() {
+  if $uses_homebrew; then
+    require_from_homebrew "$@"
+    return
+  fi
   $uses_apt || return 0
   local missing=() package
   for package in "$@"; do

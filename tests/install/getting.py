@@ -279,6 +279,20 @@ class Scripts(Project):
         self.assertIn("These programs are missing: pkg-config.", output)
         self.assertIn("-f tools/environment.yml", output)
 
+    def test_on_a_mac_the_scripts_name_the_missing_packages_of_homebrew(self):
+        programs = self.folder / "bin"
+        write(programs / "uname", "#!/bin/sh\necho Darwin\n")
+        write(programs / "brew", '#!/bin/sh\n[ "$1" != list ] || printf "boost\\nmeson\\nninja\\n"\n')
+        for each in programs.iterdir():
+            each.chmod(0o755)
+        needed = "pkgconf cereal cli11 spdlog sqlite openssl@3 tomlplusplus libpq utf8proc"
+
+        for script, packages in {"demo": needed, "test": f"{needed} cmake doctest"}.items():
+            status, output = attempt(ROOT / "tools" / script, PATH=f"{programs}:/usr/bin:/bin")
+
+            self.assertEqual(status, 2, output)
+            self.assertTrue(output.endswith(f"  brew install {packages}\n"), output)
+
     def test_an_environment_with_a_relative_path_is_refused(self):
         write(self.folder / "lib/pkgconfig/sqlite3.pc", "prefix=env\n")
         (self.folder / "bin").mkdir()
