@@ -1,7 +1,7 @@
 /// @file
 /// The metrics of an actor system: a snapshot, and its text for Prometheus.
 ///
-/// Not part of `casty/actor.hpp`. docs/metrics.md lists the metrics.
+/// Not part of `casty/actor.hpp`. docs/reference/metrics-list.md lists the metrics.
 #pragma once
 
 #include <array>

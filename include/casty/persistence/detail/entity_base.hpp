@@ -107,7 +107,7 @@ inline constexpr state_codec codec_of_state = {
 
 /// The handlers and the state of an entity have the user's types, but its logic should be compiled
 /// only once. So the template `entity_shell` derives from it. It implements the virtual functions
-/// for the logic, and calls the logic through the other ones. docs/architecture.md shows its parts.
+/// for the logic, and calls the logic through the other ones.
 class entity_base {
  public:
   entity_base(const entity_base&) = delete;
