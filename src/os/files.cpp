@@ -122,9 +122,8 @@ int sync_file_system(const descriptor& file) noexcept {
 }
 
 // It never opens a file that exists: closing that would drop the POSIX locks of this process.
-int create_private_file(const std::string& path) noexcept {
-  const descriptor made(
-      ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
+int create_private_file(const char* path) noexcept {
+  const descriptor made(::open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
   return made ? 0 : errno;
 }
 

@@ -42,7 +42,7 @@ struct file_stamp {
 [[nodiscard]] int sync_file_system(const descriptor& file) noexcept;
 
 /// Creates an empty file that only this user can open, unless the name is taken.
-[[nodiscard]] int create_private_file(const std::string& path) noexcept;
+[[nodiscard]] int create_private_file(const char* path) noexcept;
 /// Like `create_private_file`. It replaces the "XXXXXX" at the end of `path`, so that the name is
 /// new.
 [[nodiscard]] descriptor create_unique_file(std::string& path) noexcept;

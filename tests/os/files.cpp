@@ -19,8 +19,8 @@ TEST_CASE("os/files: a private file is new, and only its owner can open it") {
   const std::string taken = folder.file("taken");
   folder.put(taken, "content");
 
-  CHECK(os::create_private_file(path) == 0);
-  CHECK(os::create_private_file(taken) == EEXIST);
+  CHECK(os::create_private_file(path.c_str()) == 0);
+  CHECK(os::create_private_file(taken.c_str()) == EEXIST);
 
   CHECK(std::filesystem::status(path).permissions() == (perms::owner_read | perms::owner_write));
   CHECK(support::folder::text_of(taken) == "content");

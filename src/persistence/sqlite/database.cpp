@@ -86,7 +86,7 @@ void database::reconnect() {
 void database::open_for_writing(const char* vfs) {
   if (vfs == nullptr) {
     // SQLite creates files that everybody may read. It gives the log the mode of the database.
-    (void)os::create_private_file(path_);  // SQLite reports what is wrong
+    (void)os::create_private_file(path_.c_str());  // SQLite reports what is wrong
   }
   const placed_file opened = file_at(path_.c_str());
   sqlite3* open = nullptr;
@@ -162,8 +162,14 @@ void database::fail(int code) const {
   if (meaning_of(code) == errc::corrupt) {
     fail_damaged(problem);
   }
-  if (!is_error_of_disk(code, open_ == nullptr ? 0 : ::sqlite3_system_errno(open_.get()))) {
+  const int error_number = open_ == nullptr ? 0 : ::sqlite3_system_errno(open_.get());
+  if (!is_error_of_disk(code, error_number)) {
     throw failure(meaning_of(code), path_ + ": " + problem, false);
+  }
+  if ((code & 0xFF) == SQLITE_CANTOPEN) {
+    throw disk_failure(
+        error_number == EIO ? errc::unavailable : errc::full,
+        path_ + ": " + problem + ": " + std::generic_category().message(error_number), false);
   }
   if (code == SQLITE_IOERR_FSYNC || code == SQLITE_IOERR_DIR_FSYNC) {
     fail_sync(problem + " in a sync");

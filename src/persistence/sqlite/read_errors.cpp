@@ -1,6 +1,8 @@
 #include "persistence/sqlite/read_errors.hpp"
 
+#include <cerrno>
 #include <cstddef>
+#include <cstdio>
 #include <new>
 
 #include <sqlite3.h>
@@ -66,6 +68,19 @@ int read_watched(sqlite3_file* file, void* to, int count, sqlite3_int64 offset) 
   return SQLITE_IOERR_READ;
 }
 
+// If SQLite cannot create a file, it tries to open it for reading, and reports only that it is
+// missing. A full disk would then look like a wrong path.
+void restore_cause_of_failed_creation(const char* path) noexcept {
+  if (path == nullptr || errno != ENOENT) {
+    return;
+  }
+  const int cause = os::create_private_file(path);
+  if (cause == 0) {  // the error has passed meanwhile
+    (void)std::remove(path);
+  }
+  errno = cause == 0 ? EIO : cause;
+}
+
 int open_watched(sqlite3_vfs* /*vfs*/, const char* path, sqlite3_file* file, int flags,
                  int* opened_flags) noexcept {
   const int code = base_vfs().xOpen(&base_vfs(), path, file, flags, opened_flags);
@@ -73,6 +88,8 @@ int open_watched(sqlite3_vfs* /*vfs*/, const char* path, sqlite3_file* file, int
     auto* const watch = new (watch_of(file)) watched_file{*file->pMethods, file->pMethods, path};
     watch->methods.xRead = &read_watched;
     file->pMethods = &watch->methods;
+  } else if ((flags & SQLITE_OPEN_CREATE) != 0) {
+    restore_cause_of_failed_creation(path);
   }
   return code;
 }

@@ -15,6 +15,7 @@ import os
 import pathlib
 import random
 import shutil
+import subprocess
 import sys
 import tempfile
 import threading
@@ -145,6 +146,36 @@ def run_case(run):
             raise Failure(f"{failure}{logs}") from failure
 
 
+def start_without_inodes():
+    """A clean stop leaves no write-ahead logs, and the disk is too full to create them."""
+    with contextlib.ExitStack() as stack:
+        folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        disk = folder / "disk"
+        disk.mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "nr_inodes=50", "none", disk], check=True)
+        stack.callback(subprocess.run, ["umount", disk], check=True)
+        settings = folder / "casty.toml"
+        settings.write_text(
+            f"[cluster]\nhost = '127.4.{os.getpid() % 250}.1'\nport = 24100\n"
+            f"data_dir = '{disk}/cluster'\nstorage = 'sqlite:{disk}/events.db'\n")
+        environment = {**os.environ, "XDG_RUNTIME_DIR": str(folder)}
+        with Server([NODE, settings], folder / "first.log", env=environment) as node:
+            wait_until("the node serves", lambda: "-" not in node.ask("append 1"))
+            check(node.end() == 0, "the node has failed while it stopped")
+        with contextlib.suppress(OSError):
+            for number in itertools.count():
+                (disk / f"filler-{number}").touch()
+
+        log = folder / "second.log"
+        node = stack.enter_context(Server([NODE, settings], log, env=environment))
+        wait_until("the node reports it", lambda: "disk_full" in log.read_text() or node.has_ended())
+        check(not node.has_ended(), f"the node has ended: {log.read_text()}")
+        for each in disk.glob("filler-*"):
+            each.unlink()
+        wait_until("it serves", lambda: all(each.startswith(",1") for each in node.ask("read all")))
+
+
 if __name__ == "__main__":
     cases = {f"run {run}": lambda run=run: run_case(run) for run in range(RUNS)}
+    cases["a start without inodes"] = start_without_inodes
     sys.exit(run_together(cases, at_once=4))
