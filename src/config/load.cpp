@@ -22,6 +22,7 @@
 #include "config/schema.hpp"
 #include "config/toml_depth.hpp"
 #include "config/unknown_key.hpp"
+#include "core/file_content.hpp"
 
 namespace casty {
 
@@ -457,15 +458,9 @@ void note_places(const toml::table& whole, std::string_view file, configuration&
 }
 
 std::string read_file(const std::string& path) {
-  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rb"),
-                                                             &std::fclose);
-  if (file == nullptr) {
-    throw config_error(path, 0, 0, std::string("cannot be read: ") + std::strerror(errno));
-  }
-  std::string text(config_bytes_max + 1, '\0');
-  text.resize(std::fread(text.data(), 1, text.size(), file.get()));
-  if (std::ferror(file.get()) != 0) {
-    throw config_error(path, 0, 0, std::string("cannot be read: ") + std::strerror(errno));
+  const auto [text, error_number] = detail::content_of_file(path, config_bytes_max + 1);
+  if (error_number != 0) {
+    throw config_error(path, 0, 0, std::string("cannot be read: ") + std::strerror(error_number));
   }
   if (text.size() > config_bytes_max) {
     std::error_code failed;

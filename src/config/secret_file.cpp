@@ -1,12 +1,11 @@
 #include "config/secret_file.hpp"
 
 #include <algorithm>
-#include <cerrno>
 #include <cstddef>
-#include <fstream>
 #include <system_error>
 
 #include "casty/core/error.hpp"
+#include "core/file_content.hpp"
 
 namespace casty::detail {
 
@@ -17,13 +16,11 @@ std::string read_secret_file(const std::string& key, const std::string& path) {
     return error(errc::bad_argument,
                  place + reason + "; it needs one line, such as `openssl rand -hex 16` prints");
   };
-  std::string text(file_bytes_max + 1, '\0');
-  std::ifstream file(path, std::ios::binary);
-  if (!file || file.read(text.data(), std::ssize(text)).bad()) {
-    const std::string reason = std::generic_category().message(errno);
+  auto [text, error_number] = content_of_file(path, file_bytes_max + 1);
+  if (error_number != 0) {
+    const std::string reason = std::generic_category().message(error_number);
     throw error(errc::unavailable, place + "cannot be read: " + reason);
   }
-  text.resize(static_cast<std::size_t>(file.gcount()));
   if (text.size() > file_bytes_max) {
     throw refusal("has more than " + std::to_string(file_bytes_max) + " bytes");
   }

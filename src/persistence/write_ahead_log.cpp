@@ -4,11 +4,10 @@
 #include <cerrno>
 #include <cstddef>
 #include <cstdint>
-#include <cstdio>
-#include <memory>
 #include <span>
-#include <vector>
+#include <utility>
 
+#include "core/file_content.hpp"
 #include "persistence/sqlite/database.hpp"
 
 namespace casty::detail {
@@ -56,25 +55,12 @@ class checksum_chain {
   std::array<std::uint32_t, 2> sums_ = {};
 };
 
-// A stream of libc++ would take a failed read for the end of the file.
-std::vector<char> content_of_log(const std::string& path) {
-  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rbe"),
-                                                             &std::fclose);
-  if (file == nullptr && errno == ENOENT) {
-    return {};
-  }
-  std::vector<char> content;
-  constexpr std::size_t part_bytes = 65'536;
-  for (std::size_t read = part_bytes; file != nullptr && read == part_bytes;) {
-    const std::size_t known = content.size();
-    content.resize(known + part_bytes);
-    read = std::fread(&content[known], 1, part_bytes, file.get());
-    content.resize(known + read);
-  }
-  if (file == nullptr || std::ferror(file.get()) != 0) {
+std::string content_of_log(const std::string& path) {
+  file_content content = content_of_file(path);
+  if (content.error_number != 0 && content.error_number != ENOENT) {
     throw sqlite::disk_failure(errc::unavailable, path + ": disk I/O error", false);
   }
-  return content;
+  return std::move(content.bytes);
 }
 
 }  // namespace
@@ -85,7 +71,7 @@ std::vector<char> content_of_log(const std::string& path) {
 // After a checkpoint, SQLite overwrites the log from its beginning, with another salt. A loss of
 // power can leave stale sectors between the new ones. Their commit marks end no transaction.
 bool is_write_ahead_log_damaged(const std::string& database) {
-  const std::vector<char> content = content_of_log(database + "-wal");
+  const std::string content = content_of_log(database + "-wal");
   const bytes log(reinterpret_cast<const unsigned char*>(content.data()), content.size());
   if (log.size() < header_bytes + frame_header_bytes) {
     return false;

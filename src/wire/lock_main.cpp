@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "casty/wire/schema_lock.hpp"
+#include "core/file_content.hpp"
 #include "wire/lock_file.hpp"
 
 namespace casty::wire::detail {
@@ -32,17 +33,12 @@ constexpr std::string_view lock_usage =
 
 std::string read_lock(const std::string& path) {
   constexpr std::size_t lock_bytes_max = std::size_t{16} << 20U;
-  std::ifstream file(path, std::ios::binary);
-  if (!file) {
-    throw_file_error(errno == ENOENT ? "cannot be opened (--write creates it)"
-                                     : "cannot be opened");
+  const auto [text, error_number] = casty::detail::content_of_file(path, lock_bytes_max + 1);
+  if (error_number != 0) {
+    throw std::system_error(
+        error_number, std::generic_category(),
+        error_number == ENOENT ? "cannot be opened (--write creates it)" : "cannot be read");
   }
-  std::string text(lock_bytes_max + 1, '\0');
-  file.read(text.data(), static_cast<std::streamsize>(text.size()));
-  if (file.bad()) {
-    throw_file_error("cannot be read");
-  }
-  text.resize(static_cast<std::size_t>(file.gcount()));
   if (text.size() > lock_bytes_max) {
     throw std::length_error("a lock has at most 16 MiB");
   }

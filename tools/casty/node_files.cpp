@@ -2,6 +2,7 @@
 
 #include <cerrno>
 #include <chrono>
+#include <cstdio>
 #include <cstdlib>
 #include <fstream>
 #include <iostream>
@@ -13,6 +14,7 @@
 #include "arguments.hpp"
 #include "casty/core/error.hpp"
 #include "core/error_detail.hpp"
+#include "core/file_content.hpp"
 #include "os/file_locks.hpp"
 #include "os/standard_streams.hpp"
 #include "persistence/sqlite/unfinished_file.hpp"
@@ -28,17 +30,17 @@ namespace os = casty::os;
   throw std::runtime_error(path + ": " + std::generic_category().message(errno));
 }
 
-void copy_bytes(std::istream& from, const std::string& source, std::ostream& to,
+void copy_bytes(std::FILE* from, const std::string& source, std::ostream& to,
                 const std::string& target) {
   std::vector<char> buffer(std::size_t{1} << 20U);
-  while (from && to) {
-    from.read(buffer.data(), std::ssize(buffer));
-    to.write(buffer.data(), from.gcount());
+  while (std::feof(from) == 0 && std::ferror(from) == 0 && to) {
+    const std::size_t bytes = std::fread(buffer.data(), 1, buffer.size(), from);
+    to.write(buffer.data(), static_cast<std::streamsize>(bytes));
   }
   if (!to.flush()) {
     fail_file(target);
   }
-  if (!from.eof()) {
+  if (std::ferror(from) != 0) {
     fail_file(source);
   }
 }
@@ -154,16 +156,19 @@ void node_files::fetch(const std::string& written, const std::string& path) cons
     }
     return;
   }
-  std::ifstream source(root_ + written, std::ios::binary);
+  const casty::detail::open_file source = casty::detail::open_for_reading(root_ + written);
+  if (source == nullptr) {
+    fail_file(written);
+  }
   if (path == "-") {
-    copy_bytes(source, written, std::cout, "the standard output");
+    copy_bytes(source.get(), written, std::cout, "the standard output");
     return;
   }
   try {
     const casty::sqlite::unfinished_file copy(path);
     const os::cleanup_guard guard([&copy] { fs::remove(copy.path()); });
     std::ofstream target(copy.path(), std::ios::binary);
-    copy_bytes(source, written, target, path);
+    copy_bytes(source.get(), written, target, path);
     copy.publish();
   } catch (const casty::error& failed) {
     throw std::runtime_error(std::string(casty::detail::detail_of(failed)));
@@ -179,7 +184,7 @@ std::string node_files::input_for(const std::string& path) {
   std::string staged = staged_path();
   if (path == "-") {
     std::ofstream target(root_ + staged, std::ios::binary);
-    copy_bytes(std::cin, "the standard input", target, staged);
+    copy_bytes(stdin, "the standard input", target, staged);
     return staged;
   }
   for (const char* const suffix : {"", "-wal"}) {

@@ -1,7 +1,6 @@
 #include "consensus/etcd/etcd_gateway.hpp"
 
 #include <exception>
-#include <fstream>
 #include <string_view>
 
 #include <openssl/evp.h>
@@ -12,6 +11,7 @@
 #undef json
 
 #include "casty/core/error.hpp"
+#include "core/file_content.hpp"
 #include "core/reject_if.hpp"
 #include "wire/json_scalars.hpp"
 
@@ -141,10 +141,7 @@ etcd_result result_of(const json::value& content) {
 
 // Editors add a line break, and some a byte order mark.
 std::string password_in(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::string text(password_bytes_max + 1, '\0');
-  file.read(text.data(), static_cast<std::streamsize>(text.size()));
-  text.resize(static_cast<std::size_t>(file.gcount()));
+  std::string text = detail::content_of_file(path, password_bytes_max + 1).bytes;
   const bool is_too_long = text.size() > password_bytes_max;
   if (text.starts_with("\xEF\xBB\xBF")) {
     text.erase(0, 3);
