@@ -2,11 +2,10 @@
 #include <cstdio>
 #include <sstream>
 
-#include <toml++/toml.h>
-
 #include "casty/config/load.hpp"
 #include "config/deprecated.hpp"
 #include "config/schema.hpp"
+#include "config/toml.hpp"
 
 namespace casty {
 

@@ -11,8 +11,6 @@
 #include <type_traits>
 #include <vector>
 
-#include <toml++/toml.h>
-
 #include "config/deprecated.hpp"
 #include "config/foreign_syntax.hpp"
 #include "config/name_pattern.hpp"
@@ -20,6 +18,7 @@
 #include "config/problems.hpp"
 #include "config/resolving.hpp"
 #include "config/schema.hpp"
+#include "config/toml.hpp"
 #include "config/toml_depth.hpp"
 #include "config/unknown_key.hpp"
 #include "core/file_content.hpp"
