@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 # See src/exports.map for the reasons.
-ALLOWED = re.compile(r"(.* for )?(casty::|std::|cereal::detail::StaticObject)")
+ALLOWED = re.compile(r"(.* for )?(casty::|std::|cereal::(detail::StaticObject|Exception$))")
 
 
 def exported(library):
