@@ -200,8 +200,7 @@ void http_connection::parse() {
     if (!had_head && !admit_head()) {
       return;
     }
-    if (!memory_.resize(std::max<std::size_t>(parser_->content_length().value_or(0),
-                                              parser_->get().body().capacity()))) {
+    if (!memory_.resize(parser_->content_length().value_or(parser_->get().body().capacity()))) {
       return refuse({503, "overloaded", "the " + host_->options.name + " holds 64 MiB of bodies"});
     }
     if (!had_head && head_.has_body && parser_->get().version() >= 11 &&

@@ -254,6 +254,8 @@ class http_listener final : public connection_host,
     for (int left = tcp::socket::max_listen_connections; !failed && service && left > 0; --left) {
       if (tcp_socket waiting = take_caller(failed); !failed) {
         serve(std::move(waiting));
+      } else if (failed == asio::error::connection_aborted) {
+        failed.clear();
       }
     }
     failed = acceptor_.close(failed);
