@@ -168,8 +168,8 @@ class actor_context {
     return detail::ask_with_lambda<pending>(actor_, ref, make);
   }
   /// The same for an `entity_ref`. For a `sharded_ref`, `make` returns a `shard_envelope`.
-  template <class Ref, class Make, class = typename Ref::entity_protocol,
-            detail::if_takes_reply<Make> = 0>
+  template <class Ref, class Make, detail::if_takes_reply<Make> = 0,
+            class = typename Ref::entity_protocol>
   auto ask(const Ref& ref, Make make) {
     return ref.template ask_with_lambda_from<pending>(actor_, make);
   }
