@@ -34,10 +34,10 @@ uses_homebrew=false
 if [ -z "$environment" ] && [ "$(uname -s)" = Darwin ]; then
   uses_homebrew=true
   if homebrew=$(brew --prefix 2>/dev/null); then
-    # Apple's compiler does not search Homebrew's folders, and Homebrew keeps two packages apart.
+    # Apple's compiler does not search Homebrew's folders, and Homebrew keeps some packages apart.
     export BOOST_ROOT=${BOOST_ROOT:-$homebrew}
     export CPLUS_INCLUDE_PATH=$homebrew/include${CPLUS_INCLUDE_PATH:+:$CPLUS_INCLUDE_PATH}
-    for package in libpq sqlite; do
+    for package in libpq openssl@3 sqlite; do
       PKG_CONFIG_PATH=$homebrew/opt/$package/lib/pkgconfig${PKG_CONFIG_PATH:+:$PKG_CONFIG_PATH}
     done
     export PKG_CONFIG_PATH

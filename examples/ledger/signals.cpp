@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <system_error>
 
 #include <poll.h>
+#include <sys/select.h>
 
 namespace ledger {
 
@@ -57,18 +57,23 @@ void signals::pause(std::chrono::milliseconds time) {
   } while (time.count() > 0);
 }
 
-void signals::wait_readable(int descriptor) { wait(descriptor, POLLIN); }
+void signals::wait_readable(int descriptor) { wait(descriptor, false); }
 
-void signals::wait_writable(int descriptor) { wait(descriptor, POLLOUT); }
+void signals::wait_writable(int descriptor) { wait(descriptor, true); }
 
-void signals::wait(int descriptor, short events) {
-  pollfd waited = {descriptor, events, 0};
-  do {
-    if (::poll(&waited, 1, static_cast<int>(signal_check_interval.count())) < 0 && errno != EINTR) {
-      throw std::system_error(errno, std::generic_category(), "poll");
-    }
+// On macOS, `poll` does not report that the last writer of a named pipe has closed it. After an
+// error, the caller's own call reports the reason.
+void signals::wait(int descriptor, bool is_for_writing) {
+  for (int ready = 0; ready == 0 && descriptor < FD_SETSIZE;) {
+    fd_set waited;
+    FD_ZERO(&waited);
+    FD_SET(descriptor, &waited);
+    timeval time = {0, static_cast<suseconds_t>(signal_check_interval.count() * 1000)};
+    ready = ::select(descriptor + 1, is_for_writing ? nullptr : &waited,
+                     is_for_writing ? &waited : nullptr, nullptr, &time);
+    ready = ready < 0 && errno == EINTR ? 0 : ready;
     check();
-  } while (waited.revents == 0);
+  }
 }
 
 // The kernel delivers a signal to the only thread that does not block it. The other threads must

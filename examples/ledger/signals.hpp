@@ -53,7 +53,7 @@ class signals {
   };
 
  private:
-  void wait(int descriptor, short events);
+  void wait(int descriptor, bool is_for_writing);
 
   sigset_t previous_mask_ = {};
 };

@@ -139,9 +139,11 @@ os::process_id process_of_local_server(const std::string& path) {
                               : 0;
 }
 
-bool is_socket_in_use(const std::string& path) {
+bool is_socket_in_use(const std::string& path) try {
   const error_code failed = local_connection(path).connect_at_once();
   return !failed || failed == asio::error::would_block;
+} catch (const boost::system::system_error& thrown) {  // Asio needs descriptors of its own
+  throw error(errc::unavailable, "socket: " + thrown.code().message());
 }
 
 // A process that restarts may take the name between a check and the removal. So the socket is

@@ -1,5 +1,6 @@
 #include "os/standard_streams.hpp"
 
+#include <fcntl.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -19,6 +20,12 @@ std::optional<terminal_size> size_of_terminal() noexcept {
     return std::nullopt;
   }
   return terminal_size{size.ws_row, size.ws_col};
+}
+
+void keep_stderr_from_signaling() noexcept {
+#ifdef F_SETNOSIGPIPE
+  (void)::fcntl(STDERR_FILENO, F_SETNOSIGPIPE, 1);
+#endif
 }
 
 // Children inherit the variable, also with another standard error: see systemd.exec(5).

@@ -16,6 +16,10 @@ struct terminal_size {
 /// Of the standard output. Nothing if it is no terminal, or one that tells no usable size.
 [[nodiscard]] std::optional<terminal_size> size_of_terminal() noexcept;
 
+/// On macOS, the signal of a closed pipe goes to the whole process, also if the writing thread
+/// blocks it. After this call, a write to the standard error only fails there.
+void keep_stderr_from_signaling() noexcept;
+
 /// Whether the standard error leads to the journal of systemd.
 [[nodiscard]] bool is_stderr_the_journal();
 

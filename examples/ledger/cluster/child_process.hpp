@@ -28,7 +28,7 @@ class pipe_reader {
   std::string text_;  // an incomplete line
 };
 
-/// @thread  The thread that created it. The program gets SIGTERM when that thread ends.
+/// @thread  The thread that created it. On Linux, the program gets SIGTERM when that thread ends.
 class child_process {
  public:
   /// @param command  The program and its arguments.

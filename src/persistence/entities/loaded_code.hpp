@@ -17,7 +17,8 @@ using os::loaded_binary;
 [[nodiscard]] std::uint64_t hash_of_program(std::span<const loaded_binary> binaries);
 
 /// The same for the binaries that are loaded now. Where they are unknown, as on macOS, each start
-/// of a program counts as other code. That costs replays, but never gives a wrong state.
+/// of a program counts as other code. That costs replays, and misses only a plugin that the
+/// process replaces while it runs.
 ///
 /// @thread  Any.
 [[nodiscard]] std::uint64_t hash_of_loaded_code();

@@ -48,6 +48,7 @@ class stderr_writer {
   // With SIGPIPE blocked, a write to a closed pipe fails, and does not end the process.
   stderr_writer() : process_(os::this_process()) {
     stderr_.set_pattern(line_pattern);
+    os::keep_stderr_from_signaling();
     os::call_without_signals([this] {
       std::thread([this] {
         name_this_thread("casty-log");
