@@ -10,13 +10,16 @@ endif
 # Tests that gain nothing from a sanitizer are built only without one.
 sanitized = get_option('b_sanitize') != 'none'
 
+# The libraries and examples do without std::jthread, which is experimental in libc++ 19.
+jthread_args = uses_libcxx ? '-D_LIBCPP_ENABLE_EXPERIMENTAL' : []
+
 # With these assertions of doctest, an exception ends the test case. They compile to less code.
 test_args = [
   casty_warnings,
   '-DDOCTEST_CONFIG_SUPER_FAST_ASSERTS',
   sanitized ? '-DCASTY_SANITIZED' : [],
   lacks_rapidcheck ? '-DCASTY_WITHOUT_RAPIDCHECK' : [],
-  uses_libcxx ? '-D_LIBCPP_ENABLE_EXPERIMENTAL' : [],  # for std::jthread
+  jthread_args,
   sanitized or not is_optimized ? '-DCASTY_FEW_SEEDS' : [],
 ]
 
@@ -1284,7 +1287,7 @@ if not sanitized
       executable(
         'data_node',
         'ddata/shard/data_shard_node.cpp',
-        cpp_args: [casty_warnings, libpq.found() ? '-DCASTY_HAS_POSTGRES' : []],
+        cpp_args: [casty_warnings, jthread_args, libpq.found() ? '-DCASTY_HAS_POSTGRES' : []],
         dependencies: casty_ddata_dep,
         override_options: unoptimized,
       ),
@@ -1303,7 +1306,7 @@ if not sanitized
       executable(
         'queue_node',
         'ddata/queue_node.cpp',
-        cpp_args: casty_warnings,
+        cpp_args: [casty_warnings, jthread_args],
         dependencies: casty_ddata_dep,
         override_options: unoptimized,
       ),
@@ -1604,7 +1607,7 @@ test(
   'includes',
   python,
   args: [files('support/includes.py', '../include/casty/actor.hpp'), cpp.cmd_array(),
-    '-std=c++20', '-I' + meson.project_source_root() / 'include'],
+    '-std=c++20', '-D_LIBCPP_REMOVE_TRANSITIVE_INCLUDES', '-I' + meson.project_source_root() / 'include'],
   suite: 'headers',
 )
 

@@ -8,12 +8,13 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <cstdio>
 #include <cstdlib>
 #include <exception>
-#include <fstream>
 #include <future>
 #include <iostream>
 #include <map>
+#include <memory>
 #include <stdexcept>
 #include <string>
 #include <tuple>
@@ -200,10 +201,12 @@ struct Article : casty::protocol<SetPrice, SetStock> {};
 int serve_in_steps(casty::actor_system& system, const std::string& pipe) {
   casty::http_gateway api(system);
   std::cout << api.port() << '\n' << std::flush;
-  std::ifstream steps(pipe);
-  steps.ignore();
+  // An `ifstream` of libc++ would wait until its buffer is full.
+  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> steps(std::fopen(pipe.c_str(), "r"),
+                                                              &std::fclose);
+  (void)std::fgetc(steps.get());
   api.expose<GetId>(accounts);
-  steps.ignore();
+  (void)std::fgetc(steps.get());
   api.expose<Deposit>(accounts);
   return system.run_until_signal() ? 0 : 1;
 }

@@ -179,7 +179,8 @@ class Loading(unittest.TestCase):
         flags += shlex.split(run("pkg-config", "--cflags", "libpq"))
         flags.append(f'-DCASTY_LIBPQ_FOLDER="{self.folder}/built"')
         runpath = "-Wl,--enable-new-dtags,-rpath,$ORIGIN/../runpath"
-        loader = self.compile("beside/loader.so", LOADER.read_text(), "-shared", runpath, *flags)
+        sources = LOADER.read_text() + '#include "os/shared_libraries.cpp"\n'
+        loader = self.compile("beside/loader.so", sources, "-shared", runpath, *flags)
         if "libpq.so.5" in self.files_in_runpath(loader):
             self.skipTest("the compiler adds a folder with libpq to each RUNPATH")
         programs = [self.compile("plain", TABLE_USER, loader, *flags)]

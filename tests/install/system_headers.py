@@ -66,7 +66,9 @@ class WithSeparatePreprocessing(InOneStep):
         result = compile_with(*flags, *include_flags(), "-E", source, "-o", preprocessed)
         self.assertEqual(result, (0, ""))
         # clang's -Wpedantic objects to the line markers that its own preprocessor has written.
-        return compile_with(*flags, "-Wno-gnu-line-marker", "-fsyntax-only", preprocessed)
+        # This step has no use for -stdlib.
+        quiet = ["-Wno-gnu-line-marker", "-Wno-unused-command-line-argument"]
+        return compile_with(*flags, *quiet, "-fsyntax-only", preprocessed)
 
 
 if __name__ == "__main__":

@@ -19,6 +19,7 @@
 #include <boost/asio/io_context.hpp>
 
 #include "casty/asio.hpp"
+#include "os/forms.hpp"
 #include "support/other_library.hpp"
 
 namespace guest_test {
@@ -61,7 +62,7 @@ casty::behavior<other_library::Runner> acquiring(Handover& lock) {
   return other_library::runner([&lock](Context& /*ctx*/) { return acquire(&lock); });
 }
 
-int allowed_cores() {
+[[maybe_unused]] int allowed_cores() {
   cpu_set_t cores = {};
   REQUIRE(::sched_getaffinity(0, sizeof(cores), &cores) == 0);
   return CPU_COUNT(&cores);
@@ -132,6 +133,7 @@ TEST_CASE("runtime/local_worker: a run on a wrong thread is logged once, and is 
   CHECK(lines == 1);
 }
 
+#if CASTY_OS_LINUX  // POSIX has no affinity
 TEST_CASE("runtime/threads: a dedicated thread does not inherit the core of a pinned thread") {
   const int all = allowed_cores();
   casty::actor_system system({.workers = 1});
@@ -149,6 +151,7 @@ TEST_CASE("runtime/threads: a dedicated thread does not inherit the core of a pi
 
   CHECK(found.get_future().get() == all);
 }
+#endif
 
 TEST_CASE("runtime/asio: Asio can cancel a send that waits") {
   boost::asio::io_context io;

@@ -112,9 +112,10 @@ TEST_CASE("testkit/probe: an unexpected message is an error that lists all messa
   bank.ref().tell(Parcel{});
   system.run();
 
+  // The name of this type depends on the standard library.
   CHECK(failure_of([&] { bank.expect<std::string>(); }) ==
-        "casty::testkit: expected a message basic_string<char>, but received Deposit 100, "
-        "then Parcel (seed 1, after 0 s)");
+        "casty::testkit: expected a message " + std::string(casty::meta::type_name<std::string>) +
+            ", but received Deposit 100, then Parcel (seed 1, after 0 s)");
   CHECK(failure_of([&] { bank.expect(std::string("hello")); }) ==
         "casty::testkit: expected \"hello\", but received Deposit 100, then Parcel "
         "(seed 1, after 0 s)");

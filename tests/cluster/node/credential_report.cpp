@@ -45,7 +45,7 @@ TEST_CASE("cluster/credential_report: the findings end with a successful renewal
 
   report.update({{{certificate_role::node, "", 0, 3600}}, "a.key: unreadable"});
   CHECK(findings_in(report).starts_with("certificate_expired: The certificate a.pem has expired"));
-  CHECK(findings_in(report).ends_with("a.key: unreadable."));
+  CHECK(findings_in(report).ends_with("a.key: unreadable. Correct it before this node restarts."));
 
   report.update({.chain = {{certificate_role::node, "", 3600, 3600}}});
   CHECK(findings_in(report).empty());

@@ -1,5 +1,6 @@
 // Real threads, each with a clock that only its handlers advance.
 #include "runtime/scheduler/long_turns.hpp"
+#include "casty/runtime/ask_many.hpp"
 
 #include <algorithm>
 #include <atomic>

@@ -10,6 +10,7 @@
 
 #include <doctest/doctest.h>
 
+#include "os/forms.hpp"
 #include "runtime/services/default_platform.hpp"
 #include "support/folder.hpp"
 
@@ -83,6 +84,7 @@ TEST_CASE("runtime/services/processor_count: without /proc there is no quota") {
   CHECK(casty::detail::usable_processors(empty.file("")) >= 1);
 }
 
+#if CASTY_OS_LINUX  // POSIX has no affinity
 TEST_CASE("runtime/services/processor_count: the default number of workers follows the affinity") {
   unsigned workers = 0;
   std::thread([&] {
@@ -95,5 +97,6 @@ TEST_CASE("runtime/services/processor_count: the default number of workers follo
 
   CHECK(workers == 1);
 }
+#endif
 
 }  // namespace
