@@ -14,7 +14,7 @@ namespace casty {
 
 /// An error in a configuration, with its position: `casty.toml:3:5: …`. If there are several,
 /// `what` has a line for each, and the position is that of the first.
-class config_error : public std::exception {
+class [[gnu::visibility("default")]] config_error : public std::exception {
  public:
   /// `line` 0 means the file as a whole.
   config_error(std::string_view file, std::uint32_t line, std::uint32_t column,

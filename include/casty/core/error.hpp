@@ -47,8 +47,10 @@ enum class errc : std::uint8_t {
 /// The name of `code`, as in `errc`.
 [[nodiscard]] std::string_view to_string(errc code) noexcept;
 
+// With libc++, a program with hidden symbols can catch only exceptions of visible types.
+
 /// The exception that casty throws. Copying it never throws. `what()` is "casty: CODE: DETAIL".
-class error : public std::exception {
+class [[gnu::visibility("default")]] error : public std::exception {
  public:
   explicit error(errc code, std::string_view detail = {}) noexcept;
 

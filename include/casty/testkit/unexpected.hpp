@@ -17,7 +17,7 @@ namespace casty::testkit {
 
 /// Reports that an expectation in a test has failed. `what()` contains the expected and the actual
 /// value, the seed of the system, and the elapsed virtual time.
-class unexpected : public std::runtime_error {
+class [[gnu::visibility("default")]] unexpected : public std::runtime_error {
  public:
   unexpected(std::string_view happened, std::uint64_t seed, duration elapsed);
 

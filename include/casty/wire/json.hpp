@@ -35,7 +35,7 @@ struct json_options {
 };
 
 /// The failure of `from_json`. Its code is bad_argument.
-class json_error : public error {
+class [[gnu::visibility("default")]] json_error : public error {
  public:
   json_error(const std::string& pointer, const std::string& reason);
 

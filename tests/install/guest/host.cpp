@@ -105,6 +105,15 @@ bool routes_to_group(const Plugin& plugin) {
   return system.ask<Get>(group).get() == 42;
 }
 
+bool catches_errors() {
+  try {
+    (void)casty::sqlite_journal("missing/folder/events.db");
+  } catch (const casty::error&) {
+    return true;
+  }
+  return false;
+}
+
 // A thread has the name of the program until it names itself.
 bool names_threads() {
   const casty::journal journal = casty::sqlite_journal("threads.db");
@@ -138,6 +147,7 @@ int main(int count, char** arguments) {
   const Plugin& plugin = *static_cast<const Plugin*>(::dlsym(library, "plugin"));
   const std::array results{
       std::pair{"each thread has a name", names_threads()},
+      std::pair{"the program catches casty's errors", catches_errors()},
       std::pair{"the program gets casty's events",
                 count_events<casty::dead_letter>(lose_a_tick) == 1},
       std::pair{"a lost dead letter causes no further one",
