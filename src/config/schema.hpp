@@ -67,23 +67,26 @@ struct words<dispatcher> {
 template <class Settings, class Type>
 concept maybe_const = std::same_as<std::remove_const_t<Settings>, Type>;
 
+// g++ 12 reads the value of an empty `optional` in advance, and then warns of its own read.
+#if defined(__GNUC__) && !defined(__clang__)
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
+#endif
 void visit_keys(auto& v, maybe_const<safe_defaults> auto& settings) {
   for (const edition_row& row : edition_rows) {
     auto& flag = settings.*row.flag;
-    std::optional<bool> value = flag.is_on();
-    if (!flag.is_set()) {
-      value.reset();
-    }
+    std::optional<bool> value = flag.is_set() ? std::optional(flag.is_on()) : std::nullopt;
     v.value(row.key, value, limits{});
     if constexpr (!std::is_const_v<std::remove_reference_t<decltype(flag)>>) {
-      if (value == true) {
-        flag = true;
-      } else if (value == false) {
-        flag = false;
+      if (value.has_value()) {
+        flag = *value;
       }
     }
   }
 }
+#if defined(__GNUC__) && !defined(__clang__)
+#pragma GCC diagnostic pop
+#endif
 
 void visit_keys(auto& v, maybe_const<system_settings> auto& settings) {
   v.value("name", settings.name, limits{});
