@@ -111,7 +111,10 @@ TEST_CASE("wire/hash_tables: keys that share a bucket by accident are separated"
 
 // Each hundred keys would make the table twice as large.
 TEST_CASE("wire/hash_tables: keys that collide in each size of a table allocate few buckets") {
-  std::unordered_set<std::uint64_t> victim(1);  // otherwise libc++ has no bucket
+  std::unordered_set<std::uint64_t> victim;
+  if (victim.bucket_count() == 0) {  // with libc++
+    victim.rehash(1);
+  }
   std::vector<std::uint64_t> keys;
   while (victim.bucket_count() < 10'000'000) {
     keys.push_back((keys.size() + 1) * victim.bucket_count());
