@@ -82,6 +82,7 @@ void serve(casty::clustered_actor_system& node, const Jobs& jobs) {
   const auto consumer = std::async(std::launch::async, consume, jobs, stopped.get_future());
   (void)node.run_until_signal();
   stopped.set_value();
+  consumer.wait();
 }
 
 // The rest of this file causes the failures.
@@ -128,6 +129,7 @@ void produce_and_serve(casty::clustered_actor_system& node, pid_t other_consumer
   const auto hook = node.before_termination("example", [] { terminating().count_down(); });
   const auto producer = std::async(std::launch::async, produce, jobs);
   serve(node, jobs);
+  producer.wait();
 }
 
 void reserve_and_hang(casty::clustered_actor_system& node) {

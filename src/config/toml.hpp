@@ -7,7 +7,7 @@
 
 #pragma push_macro("NDEBUG")
 #undef NDEBUG
-// NOLINTNEXTLINE(cppcoreguidelines-macro-usage)
+// NOLINTNEXTLINE(cppcoreguidelines-macro-usage,readability-identifier-naming)
 #define TOML_ASSERT(condition) static_assert(true)
 #include <toml++/toml.h>  // IWYU pragma: export
 #pragma pop_macro("NDEBUG")

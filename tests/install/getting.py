@@ -282,7 +282,8 @@ class Scripts(Project):
     def test_on_a_mac_the_scripts_name_the_missing_packages_of_homebrew(self):
         programs = self.folder / "bin"
         write(programs / "uname", "#!/bin/sh\necho Darwin\n")
-        write(programs / "brew", '#!/bin/sh\n[ "$1" != list ] || printf "boost\\nmeson\\nninja\\n"\n')
+        listing = 'printf "boost\\nmeson\\nninja\\n"'
+        write(programs / "brew", f'#!/bin/sh\n[ "$1" != list ] || {listing}\n')
         for each in programs.iterdir():
             each.chmod(0o755)
         needed = "pkgconf cereal cli11 spdlog sqlite openssl@3 tomlplusplus libpq utf8proc"

@@ -103,7 +103,8 @@ class Container:
             return attempt("pgrep", "--parent", process.pid, "--exact", "systemd")[1].strip()
 
         self.init = wait_until("systemd runs", find_init)
-        wait_until("it has booted", lambda: self.attempt("systemctl is-active trial.target")[0] == 0)
+        question = "systemctl is-active trial.target"
+        wait_until("it has booted", lambda: self.attempt(question)[0] == 0)
 
     def attempt(self, script):
         return attempt("nsenter", "--target", self.init, "--mount", "--pid", "--net", "--uts",
@@ -117,7 +118,8 @@ class Container:
 
     def as_operator(self, words):
         """The container has no configuration for sudo, so setpriv changes the user."""
-        user, command = re.fullmatch(r"sudo -u (\w+) (.* casty) .*", command_in_unit("sudo")).groups()
+        documented = command_in_unit("sudo")
+        user, command = re.fullmatch(r"sudo -u (\w+) (.* casty) .*", documented).groups()
         return self.run(f"setpriv --reuid={user} --regid={user} --clear-groups {command} {words}")
 
     def issue_certificate(self, days, host="127.0.0.1"):

@@ -42,8 +42,8 @@ class node_files {
 
   const node_client& node_;
   casty::os::process_id process_;
-  std::string root_;     // of the node; empty: unknown
-  std::string staging_;  // empty until it is needed
+  std::string root_;         // of the node; empty: unknown
+  std::string staging_;      // empty until it is needed
   std::string own_staging_;  // the same folder, by a path that outlives the node
   casty::os::held_folder staging_parent_;
   casty::os::descriptor staging_lock_;

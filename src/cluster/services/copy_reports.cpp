@@ -300,7 +300,7 @@ std::string copy_reports::repairable_store_text(const std::string& type) const {
 
 // While a closed store may have the data, no text advises to give it up.
 std::string copy_reports::obstacle_of(const std::string& type) const {
-  if (std::string text = repairable_store_text(type); !text.empty()) {
+  if (const std::string text = repairable_store_text(type); !text.empty()) {
     const std::vector<shard_report> reports = shards_of(type);
     const auto waiting = std::ranges::count_if(
         reports, [](const shard_report& each) { return !each.waits_for.empty(); });

@@ -1,5 +1,6 @@
 #include "net/transport/tls_files.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <vector>
 
@@ -26,9 +27,10 @@ std::vector<const X509_OBJECT*> objects_in(const X509_STORE* store) {
   const STACK_OF(X509_OBJECT)* const objects =
       store == nullptr ? nullptr : X509_STORE_get0_objects(store);
   std::vector<const X509_OBJECT*> found;
-  for (int at = 0; at < sk_X509_OBJECT_num(objects); ++at) {
-    found.push_back(
-        sk_X509_OBJECT_value(objects, at));  // NOLINT(performance-inefficient-vector-operation)
+  const int count = std::max(sk_X509_OBJECT_num(objects), 0);
+  found.reserve(static_cast<std::size_t>(count));
+  for (int at = 0; at < count; ++at) {
+    found.push_back(sk_X509_OBJECT_value(objects, at));
   }
   return found;
 }

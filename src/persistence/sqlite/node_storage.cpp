@@ -39,7 +39,7 @@ journal open_when_disk_works(const std::string& path, const logger& log) {
 journal open_storage(const std::string& path, const logger& log) {
   std::optional<journal> opened;
   detail::track_opening(path, [&] { opened = open_when_disk_works(path, log); });
-  return opened.value();
+  return opened.value();  // NOLINT(bugprone-unchecked-optional-access): the function has run
 }
 
 }  // namespace casty::sqlite

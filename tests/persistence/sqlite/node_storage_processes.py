@@ -168,7 +168,7 @@ def start_without_inodes():
 
         log = folder / "second.log"
         node = stack.enter_context(Server([NODE, settings], log, env=environment))
-        wait_until("the node reports it", lambda: "disk_full" in log.read_text() or node.has_ended())
+        wait_until("it reports that", lambda: "disk_full" in log.read_text() or node.has_ended())
         check(not node.has_ended(), f"the node has ended: {log.read_text()}")
         for each in disk.glob("filler-*"):
             each.unlink()
