@@ -14,17 +14,6 @@ namespace casty::wire {
 
 namespace {
 
-bool is_well_encoded(std::string_view text) {
-  while (!text.empty()) {
-    const std::size_t length = casty::detail::first_character(text).length;
-    if (length == 0) {
-      return false;
-    }
-    text.remove_prefix(length);
-  }
-  return true;
-}
-
 bool is_json_number(std::string_view text) {
   try {
     return text.find_first_of("-0123456789") == 0 && json_lexer(text).number("") == text;
@@ -45,7 +34,7 @@ std::string json_of_parameter(const form& request, const query_parameter& parame
   if (!is_scalar(*request.parts[at])) {
     throw json_error('/' + name, "a query cannot hold this field; send it in the body of a POST");
   }
-  if (!is_well_encoded(value)) {
+  if (!casty::detail::is_utf8(value)) {
     throw json_error('/' + name, "expected UTF-8");
   }
   const form_kind kind = without_optional(*request.parts[at]).kind;

@@ -21,17 +21,6 @@ constexpr std::size_t values_a_byte_max = 64;
 
 struct opaque_value {};
 
-bool is_utf8(std::string_view text) noexcept {
-  while (!text.empty()) {
-    const std::size_t length = casty::detail::first_character(text).length;
-    if (length == 0) {
-      return false;
-    }
-    text.remove_prefix(length);
-  }
-  return true;
-}
-
 class json_writer {
  public:
   json_writer(byte_view bytes, const json_style& style) noexcept
@@ -229,7 +218,7 @@ class json_writer {
   }
   void put(std::string_view json) { json_ += json; }
   void put_text(std::string_view text) {
-    if (style_.has_invalid_text != nullptr && !is_utf8(text)) {
+    if (style_.has_invalid_text != nullptr && !casty::detail::is_utf8(text)) {
       *style_.has_invalid_text = true;
     }
     style_.append_text(json_, text);
