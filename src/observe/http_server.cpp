@@ -79,15 +79,7 @@ class http_listener final : public connection_host,
     options = given;
     const tcp::endpoint local(asio::ip::make_address(given.host), given.port);
     protocol_ = local.protocol();
-    error_code failed;
-    os::open_socket(acceptor_, protocol_, failed);
-    if (failed) {
-      throw boost::system::system_error(failed);
-    }
-    acceptor_.non_blocking(true);  // a caller may be gone before it is accepted
-    acceptor_.set_option(tcp::acceptor::reuse_address(true));
-    acceptor_.bind(local);
-    acceptor_.listen();
+    os::listen_at(acceptor_, local);
     port_ = acceptor_.local_endpoint().port();
   }
 

@@ -1,5 +1,5 @@
 /// @file
-/// What `std::filesystem` lacks: syncs, private files, and the identity of a file.
+/// Syncs, private files and the identity of a file, which `std::filesystem` lacks.
 #pragma once
 
 #include <cstdint>

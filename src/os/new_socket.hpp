@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <boost/asio/error.hpp>
+#include <boost/system/system_error.hpp>
 
 #include "os/descriptor.hpp"
 #include "os/sockets.hpp"
@@ -38,6 +39,22 @@ void open_socket(Socket& socket, const typename Socket::protocol_type& protocol,
                  boost::system::error_code& failed) {
   os::assign_new(socket, protocol, new_stream_socket(protocol.family(), protocol.protocol()),
                  failed);
+}
+
+/// Opens a TCP acceptor that does not block, because a caller may be gone before it is accepted.
+///
+/// @throws  `boost::system::system_error`
+template <class Acceptor>
+void listen_at(Acceptor& acceptor, const typename Acceptor::endpoint_type& local) {
+  boost::system::error_code failed;
+  os::open_socket(acceptor, local.protocol(), failed);
+  if (failed) {
+    throw boost::system::system_error(failed);
+  }
+  acceptor.non_blocking(true);
+  acceptor.set_option(typename Acceptor::reuse_address(true));
+  acceptor.bind(local);
+  acceptor.listen();
 }
 
 /// True if a failed accept means only that no caller waits any more. After other errors, such as a

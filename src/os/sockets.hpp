@@ -1,5 +1,5 @@
 /// @file
-/// What Asio lacks for sockets. `new_socket.hpp` gives the new ones to Asio.
+/// Calls for sockets that Asio lacks. `new_socket.hpp` passes new sockets to Asio.
 #pragma once
 
 #include <chrono>
@@ -28,7 +28,7 @@ struct local_peer {
   user_id user = 0;
   process_id process = 0;  // 0 if this process cannot see it
 };
-/// Who is at the other end of a local socket.
+/// The user and the process at the other end of a local socket.
 [[nodiscard]] std::optional<local_peer> peer_of(int socket) noexcept;
 
 /// The connection fails if data stays unacknowledged for so long.

@@ -1,5 +1,5 @@
 /// @file
-/// Where the standard streams of this process lead.
+/// The terminals and logs to which the standard streams of this process lead.
 #pragma once
 
 #include <optional>

@@ -1,7 +1,6 @@
 #include "cluster/services/node_hosting.hpp"
 
 #include <filesystem>
-#include <fstream>
 #include <system_error>
 
 #include "casty/cluster/options.hpp"

@@ -250,15 +250,7 @@ void tcp_transport::bind(const std::string& address) {
     tcp::resolver names(parts_->loop.context());
     const tcp::endpoint local =
         *names.resolve(parts.host, parts.port, tcp::resolver::passive).begin();
-    error_code failed;
-    os::open_socket(made, local.protocol(), failed);
-    if (failed) {
-      throw boost::system::system_error(failed);
-    }
-    made.non_blocking(true);  // a caller may be gone before it is accepted
-    made.set_option(tcp::acceptor::reuse_address(true));
-    made.bind(local);
-    made.listen();
+    os::listen_at(made, local);
     parts_->listens_at = text_of(made.local_endpoint());
   } catch (const boost::system::system_error& failed) {
     throw error(errc::unavailable, address + ": " + failed.code().message());
