@@ -7,6 +7,7 @@
 #include "observe/query.hpp"
 #include "persistence/commit_times.hpp"
 #include "persistence/current_failure.hpp"
+#include "runtime/services/printable_text.hpp"
 #include "wire/field_plan.hpp"
 #include "wire/json_writer.hpp"
 
@@ -81,7 +82,9 @@ void dump_lines::add(std::string_view id, std::uint64_t sequence, std::string_vi
   }
   std::string& to = page_->lines;
   wire::append_json_text(to.append(R"({"id":)"), id);
-  wire::append_json_text(to.append(R"(,"key":)"), observe::percent_encoded(id));
+  if (!detail::is_printable(id)) {
+    wire::append_json_text(to.append(R"(,"key":)"), observe::percent_encoded(id));
+  }
   to.append(R"(,"sequence":)").append(std::to_string(sequence)).append(time);
   wire::append_json_text(to.append(R"(,"type":)"), conversion_for(type).name);
   to.append(R"(,"value":)").append(value).append("}\n");
@@ -99,15 +102,17 @@ std::string dump_lines::value_of(const stored_type& type, byte_view bytes) {
   std::optional<std::string> json =
       root == nullptr ? std::nullopt
                       : wire::write_json(*root, bytes, {.has_invalid_text = &has_invalid_text});
-  if (json && !has_invalid_text) {
-    return std::move(*json);
+  if (!json) {
+    add_note(chosen.name + " has no JSON form, so its value is null, and bytes has its encoding.");
+    return R"(null,"bytes":)" + wire::in_quotes(wire::hex_of(bytes));
   }
-  add_note(chosen.name +
-           (json
-                ? " has text that is not UTF-8, so different keys of a map may look equal. In such "
-                  "a line, bytes has the exact encoding."
-                : " has no JSON form, so its value is null, and bytes has its encoding."));
-  return json.value_or("null") + R"(,"bytes":)" + wire::in_quotes(wire::hex_of(bytes));
+  if (has_invalid_text) {
+    add_note(chosen.name +
+             " has text that is not UTF-8, so different keys of a map may look equal. In such a "
+             "line, encoded_value has the exact bytes.");
+    json->append(R"(,"encoded_value":)").append(wire::in_quotes(wire::hex_of(bytes)));
+  }
+  return std::move(*json);
 }
 
 void dump_lines::add_problem(std::string_view id, const std::string& reason) {

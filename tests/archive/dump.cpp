@@ -87,7 +87,7 @@ TEST_CASE("archive/dump: it has the data of one type, without erased and interna
       const whole_dump states = dump(c, content::states);
 
       CHECK(events.lines.size() == 6);
-      CHECK(events.count(R"({"id":"a/b","key":"a/b","sequence":1,"time":"20)") == 1);
+      CHECK(events.count(R"({"id":"a/b","sequence":1,"time":"20)") == 1);
       CHECK(events.count(R"("type":"support::tills::Entry","value":{"is":"ticked",)") == 3);
       CHECK(events.notes.empty());
       CHECK(states.lines.size() == 3);

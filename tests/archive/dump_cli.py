@@ -190,14 +190,17 @@ def closed_shards_end_a_dump_and_discard_a_late_message(service):
 
 def odd_ids_and_open_erasures_are_marked(service):
     send(b"a\n\xff", "Book", '{"status": "failed"}', "--create")
+    send('b 100%,"sequence":é', "Book", '{"status": "failed"}', "--create")
     send("2", "Forget")
     events = rows_in(end(begin("dump", "bookings", "--events"), error="erasure of '2'"))
-    odd = [row["key"] for row in events if row["key"] != row["id"]]
-    check(odd == ["a%0A%FF"], "the exact id is missing")
-    send(odd[0], "Book", '{"status": "confirmed"}', "--key")
+    check([row["key"] for row in events if "key" in row] == ["a%0A%FF"], "the exact id is missing")
+    odd = sorted(row["encoded_id"] for row in events if row["encoded_id"] != row["id"])
+    check(odd == ["a%0A%FF", 'b%20100%25,"sequence":%C3%A9'], f"the encoded ids are {odd}")
+    end(begin("entity", "--encoded", "bookings", odd[1], "--show"))
+    send(odd[0], "Book", '{"status": "confirmed"}', "--encoded")
     end(begin("entity", "bookings", odd[0], "--show"), 1, "has never stored anything")
-    check("confirmed" in end(begin("entity", "--key", "bookings", odd[0], "--show")), "no change")
-    end(begin("entity", "--key", "bookings", "100%", "--show"), 2, "two hexadecimal digits")
+    check("confirmed" in end(begin("entity", "--encoded", "bookings", odd[0], "--show")), "no change")
+    end(begin("entity", "--encoded", "bookings", "100%", "--show"), 2, "two hexadecimal digits")
     states = rows_in(end(begin("dump", "bookings", "--states")))
     check(all(row["id"] != "2" for row in states), "an erased entity has a state")
 

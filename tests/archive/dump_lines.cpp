@@ -68,7 +68,7 @@ TEST_CASE("archive/dump_lines: an earlier version is upcast, and a later one has
   const auto earlier = page_with(stored_value::of(PaidInEuros{2}));
   const auto later = page_with<PaidInEuros>(stored_value::of(Paid{"new", 1}));
 
-  CHECK(earlier.lines == R"({"id":"a","key":"a","sequence":3,"time":null,"type":"Paid",)"
+  CHECK(earlier.lines == R"({"id":"a","sequence":3,"time":null,"type":"Paid",)"
                          R"("value":{"note":"old","cents":200}})"
                          "\n");
   CHECK(earlier.notes.empty());
@@ -89,7 +89,7 @@ TEST_CASE("archive/dump_lines: any bytes give one line of JSON, with the exact i
 
   CHECK(page.lines.starts_with("{\"id\":\"\\\"\\n\xEF\xBF\xBD\",\"key\":\"\\\"%0A%FE\","));
   CHECK(page.lines.c_str() ==
-        doctest::Contains("\"\\u001b\\n\xEF\xBF\xBD\",\"cents\":1},\"bytes\":\""));
+        doctest::Contains("\"\\u001b\\n\xEF\xBF\xBD\",\"cents\":1},\"encoded_value\":\""));
   CHECK(page.lines.c_str() == doctest::Contains("1b0aff"));
   CHECK(page.notes.at(0).c_str() == doctest::Contains("not UTF-8"));
 }

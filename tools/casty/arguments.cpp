@@ -75,7 +75,7 @@ class parser {
     try {
       result_.id = casty::observe::percent_decoded(result_.id);
     } catch (const casty::observe::query_failure&) {
-      throw usage_error("with --key, each % in the ID needs two hexadecimal digits" + hint());
+      throw usage_error("with --encoded, each % in the ID needs two hexadecimal digits" + hint());
     }
   }
 
@@ -147,7 +147,7 @@ class parser {
     entity.add_flag("--create", result_.may_create)->needs(send);
     entity.add_flag("--show", result_.shows_data)->excludes(erase, work, retry, drop, send);
     entity.add_flag("--yes", result_.is_confirmed);
-    entity.add_flag("--key", is_id_encoded_);
+    entity.add_flag("--encoded", is_id_encoded_);
     add_text(add_command(program_, "entities", command::entities), "TYPE", result_.type)
         ->required();
     CLI::App& dump = add_command(program_, "dump", command::dump);
@@ -167,7 +167,7 @@ class parser {
     add("entities", command::journal_entities);
     CLI::App& events = add("events", command::journal_events);
     events.add_option("ID", result_.id)->required();
-    events.add_flag("--key", is_id_encoded_);
+    events.add_flag("--encoded", is_id_encoded_);
     add("tail", command::journal_tail).add_option("-n", result_.count)->check(CLI::Range(1, 1000));
     add("check", command::journal_check);
     add_text(add_change(group, "accept-loss", command::journal_accept_loss), "--file", result_.path)
@@ -231,7 +231,7 @@ class parser {
   CLI::App program_{"", "casty"};
   arguments result_;
   bool has_command_ = false;
-  bool is_id_encoded_ = false;  // --key
+  bool is_id_encoded_ = false;  // --encoded
 };
 
 }  // namespace

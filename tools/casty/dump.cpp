@@ -7,7 +7,11 @@
 #include <set>
 #include <stdexcept>
 #include <string>
+#include <string_view>
 #include <thread>
+
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 
 #include "json.hpp"
 #include "node_client.hpp"
@@ -17,6 +21,18 @@
 namespace tool {
 
 namespace {
+
+// The program adds this field, and not the node, so that the lines of earlier releases have it,
+// too. A node begins each line with `id`, and with `key` if `id` is not exact.
+std::string with_encoded_id(std::string_view line) {
+  const std::string_view ids = line.substr(0, line.find(R"(,"sequence":)"));
+  const boost::json::value fields = boost::json::parse(std::string(ids) + '}');
+  const std::string encoded = fields.as_object().contains("key")
+                                  ? text_at(fields, "key")
+                                  : casty::observe::percent_encoded(text_at(fields, "id"));
+  return std::string(ids) + R"(,"encoded_id":)" + boost::json::serialize(encoded) +
+         std::string(line.substr(ids.size()));
+}
 
 // A page is requested only when the reader has taken the one before it. So a slow reader costs no
 // memory, and a signal needs no cleanup.
@@ -85,6 +101,15 @@ class dump_reader {
     }
   }
 
+  void print_lines(std::string_view lines) {
+    std::string printed;
+    for (std::size_t end = 0; (end = lines.find('\n')) != std::string_view::npos; ++lines_) {
+      printed += with_encoded_id(lines.substr(0, end + 1));
+      lines.remove_prefix(end + 1);
+    }
+    print(printed);
+  }
+
   // Returns the next cursor.
   [[nodiscard]] std::string take(const job_result& page) {
     for (const boost::json::value& each : page.fields.at("notes").as_array()) {
@@ -96,10 +121,7 @@ class dump_reader {
       ++problems_;
       std::cerr << "UNREADABLE " << each.as_string().c_str() << '\n';
     }
-    print(page.output);
-    for (std::size_t at = 0; (at = page.output.find('\n', at)) != std::string::npos; ++at) {
-      ++lines_;
-    }
+    print_lines(page.output);
     if (clock::now() - shown_at_ >= progress_interval) {
       const std::string place = text_at(page.fields, "progress");
       std::cerr << count_text() << (place.empty() ? "" : ", in " + place) << '\n';

@@ -71,8 +71,8 @@ example:
 
 Prints the shard of an entity, and its owner. If the owner runs on this machine, it adds
 whether the entity runs, its mailbox, and what it awaits. The command does not start the
-entity. Put -- before an ID that begins with a dash. With --key, the ID is a key from
-casty dump, which can stand for any id on one line.
+entity. Put -- before an ID that begins with a dash. With --encoded, the ID is the encoded_id
+of casty dump, which can stand for any id on one line.
 
   --show   print the state, the last 20 events, and the reminders, deliveries and calls with
            their values. A hosted type has the names of its fields. This starts the entity,
@@ -123,9 +123,9 @@ example:
               R"(usage: casty dump TYPE --events | --states [--node HOST:PORT]
 
 Prints the data of a type from the whole cluster, for jq, sqlite3 and other tools. Each line
-is a JSON object with id, key, sequence, type and value. In scripts, pass the key to
-casty entity --key. Run the dump on a node that hosts the type, because only such a node has
-the names of the fields.
+is a JSON object with id, encoded_id, sequence, type and value. In scripts, pass encoded_id
+to casty entity --encoded. Run the dump on a node that hosts the type, because only such a
+node has the names of the fields.
 
   --events  all stored events, in order for each entity. A line also has the time of the
             commit in UTC, or null if that is unknown. No entity starts.
@@ -137,7 +137,7 @@ The progress, notes and unreadable entities go to the standard error. Exits with
 dump is incomplete. A closed pipe or Ctrl-C ends it without harm.
 
 example:
-  casty dump bookings --states | jq -r 'select(.value.status == "failed") | .key'
+  casty dump bookings --states | jq -r 'select(.value.status == "failed") | .encoded_id'
 )"},
     help_text{"journal",
               R"(usage: casty journal COMMAND [--journal NAME] [--node NAME] [--json]
@@ -155,7 +155,7 @@ For the events of all entities of a sharded type, use casty dump TYPE --events.
   accept-loss     lets a file open again whose -wal file is damaged or missing
 
   --journal NAME  the journal, if the program has added several
-  --key           the ID of events is a key from casty dump
+  --encoded       the ID of events is an encoded_id of casty dump
   --json          print one JSON object on each line
 
 Events are decoded by their stored schemas. An event with a struct that has its own

@@ -97,7 +97,7 @@ int print_entity(const arguments& asked, boost::json::array items) {
                              "' has never stored anything; see casty entities " + asked.type +
                              (work_field(entity, "entity").find('%') == std::string::npos
                                   ? ""
-                                  : ", or add --key for a key of casty dump"));
+                                  : ", or add --encoded for an encoded_id of casty dump"));
   }
   if (asked.is_json) {
     entity["items"] = items;
