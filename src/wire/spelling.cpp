@@ -3,14 +3,13 @@
 #include <cxxabi.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <cstdlib>
 #include <memory>
-#include <mutex>
 #include <set>
 #include <vector>
 
 #include "wire/times.hpp"
+#include "wire/warn_once.hpp"
 
 namespace casty::wire {
 
@@ -93,18 +92,6 @@ name_match match_name(detail::spelling spelled, std::string_view own, std::strin
   }
   // The mangled name lacks the types of fields.
   return abbreviates(own, other, looks_like_version) ? assumed : none;
-}
-
-// Values are also decoded outside of actor systems, where no log exists.
-void warn_once(std::string_view other, const std::string& statement) {
-  static std::mutex mutex;
-  static auto* const reported = new std::set<std::string>;  // actors may outlive static objects
-  if (const std::lock_guard lock(mutex); !reported->insert(statement).second) {
-    return;
-  }
-  std::string line = "casty: warning: " + std::string(other) + statement;
-  std::ranges::replace_if(line, [](unsigned char letter) { return letter < ' '; }, '?');
-  (void)std::fputs((line + '\n').c_str(), stderr);
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "casty/core/error.hpp"
 #include "wire/field_plan.hpp"
+#include "wire/warn_once.hpp"
 
 namespace casty::wire {
 
@@ -134,6 +135,27 @@ std::int64_t detail::read_time(byte_reader& from, const field_plan& plan, time_f
   const std::int64_t count = other == time_form::days_32 ? from.read_number<std::int32_t>()
                                                          : from.read_number<std::int64_t>();
   return convert_time(count, other, local);
+}
+
+// With the wrong unit, such a date appears in the first weeks of 1970, or after the year 50,000. A
+// program may have stored that on purpose, so the value is neither refused nor converted.
+void detail::check_unit_of_time(time_form local, std::int64_t count) {
+  constexpr chrono::sys_days first_day = chrono::year(2020) / 1 / 1;
+  constexpr chrono::sys_days last_day = chrono::year(2099) / 12 / 31;
+  const bool was_nanoseconds = local == time_form::microseconds;
+  const chrono::sys_seconds meant(
+      chrono::seconds(count / (was_nanoseconds ? std::nano::den : std::micro::den)));
+  if (meant < first_day || meant > last_day) {
+    return;
+  }
+  const std::string unit = was_nanoseconds ? "nanoseconds" : "microseconds";
+  warn_once("a serialization function",
+            " has read a time that is probably wrong by a factor of 1,000, because it was written "
+            "with another standard library, in " +
+                unit +
+                "; give that time the type "
+                "std::chrono::sys_time<std::chrono::" +
+                unit + "> in all programs");
 }
 
 template <class Type>

@@ -1,12 +1,14 @@
 #include <chrono>
 #include <cstdint>
 #include <set>
+#include <string>
 #include <string_view>
 #include <tuple>
 
 #include <doctest/doctest.h>
 
 #include "casty/wire/codec.hpp"
+#include "support/captured_stderr.hpp"
 
 namespace chrono = std::chrono;
 
@@ -44,6 +46,24 @@ struct Opaque {
     archive(days);
   }
 };
+template <class Time>
+struct Stamp {
+  Time time = {};
+  template <class Archive>
+  void serialize(Archive& archive) {
+    archive(time);
+  }
+};
+
+}  // namespace
+
+// Programs with different standard libraries give such a type the same schema.
+template <class Time>
+struct casty::schema<Stamp<Time>> {
+  static constexpr std::string_view name = "Stamp";
+};
+
+namespace {
 
 static_assert(wire::description_of<Dated> ==
               "Dated/1{i32,enum<duration<i64,1,1>>,chrono/1{year_month_day=tuple<i16,u8,u8>}}");
@@ -87,6 +107,28 @@ TEST_CASE("wire/times: the times of another standard library are converted") {
   CHECK(reread<Micros>(Nanos(chrono::nanoseconds(-1))).time_since_epoch().count() == -1);
   CHECK((reread<Nanos>(Micros::max()) == Nanos::max()));
   CHECK((reread<Days32>(Days64::min()) == Days32::min()));
+}
+
+template <class Read, class Written>
+std::string warning_for(Written time) {
+  const support::captured_stderr errors;
+  wire::byte_buffer bytes;
+  wire::encode(bytes, Stamp<Written>{time});
+  const Read read = wire::decode<Stamp<Read>>(bytes.view()).time;
+  CHECK(read.time_since_epoch().count() == time.time_since_epoch().count());
+  return errors.text();
+}
+
+TEST_CASE("wire/times: a time in a serialization function warns if it has the other unit") {
+  const chrono::sys_days day = chrono::year(2027) / 1 / 4;
+
+  CHECK(warning_for<Nanos>(Nanos(day)).empty());
+  CHECK(warning_for<Micros>(Micros(day)).empty());
+  CHECK(warning_for<Nanos>(Nanos()).empty());
+  CHECK(warning_for<Micros>(Micros::max()).empty());
+  CHECK(warning_for<Nanos>(Micros(day)).c_str() == doctest::Contains("chrono::microseconds>"));
+  CHECK(warning_for<Micros>(Nanos(day)).c_str() == doctest::Contains("chrono::nanoseconds>"));
+  CHECK(warning_for<Micros>(Nanos(day)).empty());
 }
 
 TEST_CASE("wire/times: a conversion that could give a wrong value is refused") {
