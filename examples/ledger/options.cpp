@@ -177,6 +177,9 @@ void add_node(CLI::App& app, node_options& node, raw_journal& journal) {
                   "The table of balances, if this node reads the file (default:\n"
                   "PATH.accounts.sqlite, or FILE.csv.accounts.sqlite with PostgreSQL)")
       ->type_name("OUT.sqlite");
+  sub->add_flag("--end-with-input", node.ends_with_input,
+                "Also stop when the standard input ends, as when the\n"
+                "program that has started the node is killed");
 }
 
 void add_account(CLI::App& app, const char* name, const char* described, account_command& command) {

@@ -46,6 +46,7 @@ struct run_options {
 /// One node of a cluster. It settles `run.input` if the cluster chooses it for that.
 struct node_options {
   std::string config;
+  bool ends_with_input = false;
   run_options run;
 };
 

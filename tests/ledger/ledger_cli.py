@@ -13,6 +13,7 @@ import pathlib
 import random
 import re
 import resource
+import select
 import signal
 import socket
 import sqlite3
@@ -815,6 +816,19 @@ class Cluster(KilledNode):
         self.assertNotIn("settling was interrupted", after)
         self.assertNotIn(f"node {node} leads the cluster", after)
         self.assertRegex(after, rf"node [^{node}] leads the cluster")
+
+    def test_the_nodes_end_with_a_killed_run(self):
+        self.assert_exit(self.ledger("generate", "--transactions", 400_000, "--accounts", 99, "--seed", 1, "in.csv"), 0)
+        process = self.start("run", "in.csv", "--nodes", 3)
+        self.assertTrue(any(b"this node reads" in line for line in process.stderr))
+        children = pathlib.Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text().split()
+        nodes = [os.pidfd_open(int(each)) for each in children]
+        process.kill()
+
+        self.assertEqual(len(nodes), 3)
+        for node in nodes:
+            self.addCleanup(os.close, node)
+            self.assertEqual(select.select([node], [], [], TIMEOUT)[0], [node])
 
     def test_invalid_input_ends_the_run(self):
         self.put("in.csv", b"no header\n")

@@ -7,9 +7,11 @@
 #include <cstdint>
 #include <filesystem>
 #include <system_error>
+#include <thread>
 #include <utility>
 
 #include <fcntl.h>
+#include <poll.h>
 #include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -57,16 +59,28 @@ std::string path_of_this_program() {
 #endif
 }
 
-pipe_reader::pipe_reader(pipe_reader&& other) noexcept
-    : descriptor_(std::exchange(other.descriptor_, -1)), text_(std::move(other.text_)) {}
+// The thread inherits the blocked signals, and ends with the program.
+void terminate_at_end_of_input() {
+  std::thread([] {
+    std::array<char, 256> ignored{};
+    pollfd input = {.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
+    for (bool is_open = true; is_open;) {
+      (void)::poll(&input, 1, -1);
+      const ssize_t size = ::read(STDIN_FILENO, ignored.data(), ignored.size());
+      is_open = size > 0 || (size < 0 && (errno == EINTR || errno == EAGAIN));
+    }
+    ::kill(::getpid(), SIGTERM);
+  }).detach();
+}
 
-pipe_reader& pipe_reader::operator=(pipe_reader&& other) noexcept {
+pipe_end::pipe_end(pipe_end&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
+
+pipe_end& pipe_end::operator=(pipe_end&& other) noexcept {
   std::swap(descriptor_, other.descriptor_);
-  std::swap(text_, other.text_);
   return *this;
 }
 
-pipe_reader::~pipe_reader() {
+pipe_end::~pipe_end() {
   if (descriptor_ != -1) {
     ::close(descriptor_);
   }
@@ -74,7 +88,7 @@ pipe_reader::~pipe_reader() {
 
 std::vector<std::string> pipe_reader::lines() {
   std::array<char, 4096> block{};
-  for (ssize_t size = 0; (size = ::read(descriptor_, block.data(), block.size())) > 0;) {
+  for (ssize_t size = 0; (size = ::read(end_.descriptor(), block.data(), block.size())) > 0;) {
     text_.append(block.data(), static_cast<std::size_t>(size));
   }
   std::vector<std::string> complete;
@@ -87,25 +101,23 @@ std::vector<std::string> pipe_reader::lines() {
 }
 
 child_process::child_process(const std::vector<std::string>& command) {
-  std::vector<std::string> words;
-#ifdef __linux__
-  // setpriv belongs to util-linux, which each Linux system has.
-  words = {"setpriv", "--pdeathsig", "TERM"};
-#endif
-  words.insert(words.end(), command.begin(), command.end());
+  std::vector<std::string> words = command;
   std::vector<char*> arguments;
   for (std::string& each : words) {
     arguments.push_back(each.data());
   }
   arguments.push_back(nullptr);
 
+  const auto [input, written_input] = make_pipe();
+  input_ = pipe_end(written_input);
+  const pipe_end input_of_child(input);
   const auto [output, written_output] = make_pipe();
   output_ = pipe_reader(output);
   const auto [errors, written_errors] = make_pipe();
   errors_ = pipe_reader(errors);
   posix_spawn_file_actions_t files;
   posix_spawn_file_actions_init(&files);
-  posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+  posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO);
   posix_spawn_file_actions_adddup2(&files, written_output, STDOUT_FILENO);
   posix_spawn_file_actions_adddup2(&files, written_errors, STDERR_FILENO);
   // The signals of the terminal are for this program, which then ends the other one. This program
@@ -128,6 +140,7 @@ child_process::child_process(const std::vector<std::string>& command) {
 child_process::child_process(child_process&& other) noexcept
     : pid_(std::exchange(other.pid_, -1)),
       status_(other.status_),
+      input_(std::move(other.input_)),
       output_(std::move(other.output_)),
       errors_(std::move(other.errors_)) {}
 
@@ -135,6 +148,7 @@ child_process& child_process::operator=(child_process&& other) noexcept {
   end();
   pid_ = std::exchange(other.pid_, -1);
   status_ = other.status_;
+  input_ = std::move(other.input_);
   output_ = std::move(other.output_);
   errors_ = std::move(other.errors_);
   return *this;

@@ -12,23 +12,38 @@ namespace ledger {
 
 [[nodiscard]] std::string path_of_this_program();
 
+/// Sends SIGTERM to this program when its standard input ends. The input of a `child_process` ends
+/// with its parent, even if the parent is killed.
+void terminate_at_end_of_input();
+
+/// Owns one end of a pipe.
+class pipe_end {
+ public:
+  explicit pipe_end(int descriptor = -1) noexcept : descriptor_(descriptor) {}
+  pipe_end(pipe_end&& other) noexcept;
+  pipe_end& operator=(pipe_end&& other) noexcept;
+  ~pipe_end();
+
+  [[nodiscard]] int descriptor() const noexcept { return descriptor_; }
+
+ private:
+  int descriptor_;
+};
+
 /// The end of a pipe that a program writes to.
 class pipe_reader {
  public:
-  explicit pipe_reader(int descriptor = -1) noexcept : descriptor_(descriptor) {}
-  pipe_reader(pipe_reader&& other) noexcept;
-  pipe_reader& operator=(pipe_reader&& other) noexcept;
-  ~pipe_reader();
+  explicit pipe_reader(int descriptor = -1) noexcept : end_(descriptor) {}
 
   /// Returns the complete lines that have arrived. Does not block.
   [[nodiscard]] std::vector<std::string> lines();
 
  private:
-  int descriptor_;
+  pipe_end end_;
   std::string text_;  // an incomplete line
 };
 
-/// @thread  The thread that created it. On Linux, the program gets SIGTERM when that thread ends.
+/// @thread  The thread that created it.
 class child_process {
  public:
   /// @param command  The program and its arguments.
@@ -51,6 +66,7 @@ class child_process {
 
   pid_t pid_ = -1;
   std::optional<int> status_;
+  pipe_end input_;
   pipe_reader output_;
   pipe_reader errors_;
 };

@@ -14,6 +14,7 @@
 #include "casty/observe.hpp"
 
 #include "ledger/bytes.hpp"
+#include "ledger/cluster/child_process.hpp"
 #include "ledger/cluster/failover_probe.hpp"
 #include "ledger/cluster/ledger_entities.hpp"
 #include "ledger/cluster/sharded_bank.hpp"
@@ -216,6 +217,9 @@ class ledger_node {
 }  // namespace
 
 void run_node(const node_options& options, signals& stopped) {
+  if (options.ends_with_input) {
+    terminate_at_end_of_input();
+  }
   ledger_node(options, stopped).run();
 }
 

@@ -160,6 +160,7 @@ class cluster_run {
     std::vector<std::string> command = {path_of_this_program(),
                                         "node",
                                         options_.input,
+                                        "--end-with-input",
                                         "--config",
                                         config_file(number),
                                         "--journal",
