@@ -7,6 +7,8 @@
 //   dropped   Syncs fail, and their changes never reach the disk, although reads still see them.
 //   evicted   Likewise, but reads see the durable content again.
 //
+// FOLDER/refused gets a line with the name of the file for each write or sync that fails.
+//
 // Only a sync makes a change durable. The removal of a file is durable at once.
 #include <dlfcn.h>
 #include <sys/types.h>
@@ -68,6 +70,9 @@ class lossy_disk {
     std::ifstream(folder_ / "fault") >> word;
     return word;
   }
+  void note_refusal(const fs::path& durable) const {
+    std::ofstream(folder_ / "refused", std::ios::app) << durable.filename().string() + '\n';
+  }
 
   void add(const fs::path& durable, change made) {
     const std::lock_guard lock(mutex_);
@@ -119,6 +124,7 @@ int sync_lossy(int file) {
     evict(file, durable, changes);
   }
   if (fault == "dropped" || fault == "evicted") {
+    disk.note_refusal(durable);
     errno = EIO;
     return -1;
   }
@@ -135,6 +141,7 @@ ssize_t pwrite64(int file, const void* from, std::size_t count, off_t offset) {
   lossy_disk& disk = lossy_disk::instance();
   const fs::path durable = disk.durable_path(file);
   if (!durable.empty() && disk.fault() == "quota") {
+    disk.note_refusal(durable);
     errno = EDQUOT;
     return -1;
   }

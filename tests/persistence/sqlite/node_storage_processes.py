@@ -89,6 +89,12 @@ class Cluster:
         return "-" not in lists and [each.split(",")[1:] for each in lists]
 
 
+def has_refused_store(cluster, number):
+    """A store writes nothing during the fault if its shards wait for other, closed stores."""
+    refused = cluster.disk(number) / "refused"
+    return refused.exists() and "events.db" in refused.read_text()
+
+
 def has_reopened(cluster, number):
     log = cluster.logs(number)
     return log.rfind("replicated type is open again") > log.rfind("replicated type has failed") >= 0
@@ -105,7 +111,9 @@ def outlast_fault(cluster, fault, victims, choice):
     ended_at = time.monotonic()
     wait_until("all lists take writes", lambda: min(cluster.served_at.values()) > ended_at, 0.05)
     recovery = time.monotonic() - ended_at
-    wait_until("all stores are open", lambda: all(has_reopened(cluster, each) for each in victims))
+    failed = [each for each in victims if has_refused_store(cluster, each)]
+    check(failed, "the fault has hit no store")
+    wait_until("all stores are open", lambda: all(has_reopened(cluster, each) for each in failed))
     time.sleep(choice.uniform(0, 2))
     return recovery
 
