@@ -20,9 +20,12 @@ namespace {
 constexpr std::string_view sqlite_scheme = "sqlite:";
 
 journal open_real(storage_engine engine, const std::string& place, const logger& log) {
+  if (engine == storage_engine::sqlite) {
+    check_folder_of_storage(place);
+    return sqlite::open_storage(place, log);
+  }
   if (engine != storage_engine::postgres) {
-    return engine == storage_engine::sqlite ? sqlite::open_storage(place, log)
-                                            : in_memory_journal();
+    return in_memory_journal();
   }
 #ifdef CASTY_HAS_POSTGRES
   return postgres::open_storage(place);

@@ -4,6 +4,7 @@
 #include <fstream>
 #include <system_error>
 
+#include "casty/core/error.hpp"
 #include "core/reject_if.hpp"
 
 namespace casty::cluster {
@@ -44,6 +45,16 @@ std::string checked_sqlite_path(const std::string& path, const std::string& conf
                 "' exists beside the configuration; start the node in the folder of the "
                 "configuration, or give storage an absolute path");
   return file.string();
+}
+
+void check_folder_of_storage(const std::string& path) {
+  std::error_code failed;
+  const std::filesystem::path folder = std::filesystem::absolute(path, failed).parent_path();
+  if (!failed && !std::filesystem::exists(folder, failed) && !failed) {
+    throw error(errc::unavailable,
+                "the folder '" + folder.string() +
+                    "' of storage does not exist; create it, or mount its volume");
+  }
 }
 
 std::string uri_without_secrets(std::string_view uri) {

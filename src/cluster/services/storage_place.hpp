@@ -14,6 +14,10 @@ namespace casty::cluster {
 [[nodiscard]] std::string checked_sqlite_path(const std::string& path,
                                               const std::string& config_file);
 
+/// casty does not create the folder, because a volume may be missing.
+/// @throws  `casty::error` with unavailable.
+void check_folder_of_storage(const std::string& path);
+
 /// Returns a URI of PostgreSQL without its user and parameters, which may contain a password.
 [[nodiscard]] std::string uri_without_secrets(std::string_view uri);
 

@@ -74,6 +74,16 @@ TEST_CASE_FIXTURE(project, "cluster/services/storage_place: a misread path is no
   }
 }
 
+TEST_CASE_FIXTURE(project, "cluster/services/storage_place: a missing folder is named") {
+  const std::string folder = fs::absolute("data");
+
+  CHECK(start("sqlite:data/e.db").c_str() ==
+        Contains(("unavailable: the folder '" + folder + "' of storage does not exist").c_str()));
+
+  fs::create_directory("data");
+  CHECK(start("sqlite:data/e.db").c_str() == Contains("has opened its storage"));
+}
+
 TEST_CASE_FIXTURE(project, "cluster/services/storage_place: data_dir reveals another storage") {
   const Contains warning("while data_dir has stayed");
   for (const char* const same : {"sqlite:a.db", "sqlite:a.db", "sqlite:./a.db"}) {
