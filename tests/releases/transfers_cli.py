@@ -193,7 +193,7 @@ class Transfers(ServiceTest):
 
         printed = target.casty("cluster", "import", "--paused", "archive").stdout
 
-        self.assertRegex(printed, "(?s)^imported entities.*casty cluster resume")
+        self.assertRegex(printed, "(?s)^imported entities.*own lists.*casty cluster resume")
         model.check(target)
         wait_until("the status has the pause", shows_pause)
         shown = target.casty("entity", "accounts", "0", "--work")

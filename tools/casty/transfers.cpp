@@ -120,6 +120,10 @@ std::string summary_text(const json::value& transfer) {
   if (name == "export") {
     const double pause_ms = std::ceil(transfer.at("pause_seconds").to_number<double>() * 1000);
     text += "longest pause of writes: " + std::to_string(std::lround(pause_ms)) + " ms\n";
+  } else {
+    text +=
+        "These counts include casty's own lists, such as those of entities with reminders. An\n"
+        "import builds them anew, so the counts may differ from those of the export.\n";
   }
   return text + note_lines(transfer, "NOTE ");
 }
