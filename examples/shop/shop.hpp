@@ -62,7 +62,9 @@ inline void finish(context& ctx, Status status) {
 inline void settle(context& ctx, Settle m) {
   finish(ctx, m.is_paid ? Status::paid : Status::declined);
 }
+// end of part
 
+// part: the entity of an order
 inline casty::entity_behavior<Order> order(const Bank& bank) {
   return behaviors::entity(OrderState{},
       casty::on_event<OrderEvent>(
