@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <doctest/doctest.h>
+#include <sqlite3.h>
 
 #include "casty/testkit/faulty_disk.hpp"
 #include "testkit/blocking_journal.hpp"
@@ -113,6 +114,91 @@ TEST_CASE("persistence/sqlite/sync_guard: a log in doubt stays readable on a ful
 
   CHECK(disk.syncs() == syncs);  // a sync would let a checkpoint begin
   check_after_power_loss(disk, 1);
+}
+
+// A write-ahead log below the guard, whose calls give the results that a test chooses.
+struct scripted_log : sqlite3_vfs {
+  struct open_file : sqlite3_file {
+    scripted_log* log;
+  };
+
+  scripted_log() : sqlite3_vfs{} {
+    iVersion = 1;
+    szOsFile = sizeof(open_file);
+    pAppData = this;
+    xOpen = [](sqlite3_vfs* vfs, const char* /*path*/, sqlite3_file* file, int flags, int* opened) {
+      auto* const log = static_cast<scripted_log*>(vfs);
+      *static_cast<open_file*>(file) = {{&log->methods}, log};
+      *opened = flags;
+      return SQLITE_OK;
+    };
+    methods.xFileSize = [](sqlite3_file* file, sqlite3_int64* size) {
+      *size = std::ssize(of(file).content);
+      return SQLITE_OK;
+    };
+    methods.xRead = [](sqlite3_file* file, void* to, int count, sqlite3_int64 offset) {
+      of(file).content.copy(static_cast<char*>(to), count, offset);
+      return SQLITE_OK;
+    };
+    methods.xWrite = [](sqlite3_file* file, const void*, int, sqlite3_int64) {
+      return of(file).result_of_write;
+    };
+    methods.xTruncate = [](sqlite3_file*, sqlite3_int64) { return SQLITE_OK; };
+    methods.xSync = [](sqlite3_file* file, int) { return of(file).result_of_sync; };
+  }
+
+  static scripted_log& of(sqlite3_file* file) { return *static_cast<open_file*>(file)->log; }
+
+  sqlite3_io_methods methods = {};
+  std::string content = "a commit";
+  int result_of_write = SQLITE_OK;
+  int result_of_sync = SQLITE_OK;
+};
+
+struct guarded_log {
+  void open() {
+    sqlite3_vfs* const vfs = sqlite3_vfs_find(guard.name());
+    memory.resize((vfs->szOsFile / sizeof(std::uint64_t)) + 1);
+    file = reinterpret_cast<sqlite3_file*>(memory.data());
+    int flags = SQLITE_OPEN_WAL | SQLITE_OPEN_READWRITE;
+    REQUIRE(vfs->xOpen(vfs, "log", file, flags, &flags) == SQLITE_OK);
+  }
+  [[nodiscard]] int write() const { return file->pMethods->xWrite(file, "x", 1, 0); }
+  [[nodiscard]] int truncate() const { return file->pMethods->xTruncate(file, 0); }
+  [[nodiscard]] int sync() const { return file->pMethods->xSync(file, SQLITE_SYNC_FULL); }
+
+  scripted_log below;
+  casty::sqlite::sync_guard guard{below, "scripted log"};
+  std::vector<std::uint64_t> memory;
+  sqlite3_file* file = nullptr;
+};
+
+TEST_CASE_FIXTURE(guarded_log, "persistence/sqlite/sync_guard: a failed sync is final for a file") {
+  open();
+  REQUIRE(write() == SQLITE_OK);
+  below.result_of_sync = SQLITE_IOERR_FSYNC;
+  REQUIRE(sync() == SQLITE_IOERR_FSYNC);
+
+  below.result_of_sync = SQLITE_OK;
+
+  CHECK(write() == SQLITE_IOERR_FSYNC);
+  CHECK(truncate() == SQLITE_IOERR_FSYNC);
+  CHECK(sync() == SQLITE_IOERR_FSYNC);
+}
+
+TEST_CASE_FIXTURE(guarded_log, "persistence/sqlite/sync_guard: a log in doubt must not change") {
+  below.result_of_write = SQLITE_FULL;
+  open();
+  REQUIRE(write() == SQLITE_FULL);
+  below.result_of_write = SQLITE_OK;
+
+  SUBCASE("the kernel has kept its pages") { CHECK(write() == SQLITE_OK); }
+  SUBCASE("the kernel has evicted pages that SQLite has read") {
+    below.content = "a co";
+    CHECK(write() == SQLITE_IOERR_FSYNC);
+    below.content = "a commit";
+    CHECK(sync() == SQLITE_IOERR_FSYNC);
+  }
 }
 
 }  // namespace sync_guard_test
