@@ -195,7 +195,7 @@ def odd_ids_and_open_erasures_are_marked(service):
     events = rows_in(end(begin("dump", "bookings", "--events"), error="erasure of '2'"))
     check([row["key"] for row in events if "key" in row] == ["a%0A%FF"], "the exact id is missing")
     odd = sorted(row["encoded_id"] for row in events if row["encoded_id"] != row["id"])
-    check(odd == ["a%0A%FF", 'b%20100%25,"sequence":%C3%A9'], f"the encoded ids are {odd}")
+    check(odd == ["a%0A%FF", "b%20100%25%2C%22sequence%22%3A%C3%A9"], f"the encoded ids: {odd}")
     end(begin("entity", "--encoded", "bookings", odd[1], "--show"))
     send(odd[0], "Book", '{"status": "confirmed"}', "--encoded")
     end(begin("entity", "bookings", odd[0], "--show"), 1, "has never stored anything")

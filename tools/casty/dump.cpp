@@ -11,7 +11,6 @@
 #include <thread>
 
 #include <boost/json/parse.hpp>
-#include <boost/json/serialize.hpp>
 
 #include "json.hpp"
 #include "node_client.hpp"
@@ -22,15 +21,32 @@ namespace tool {
 
 namespace {
 
+// Leaves only the characters that no shell, `xargs` or URL interprets.
+std::string fully_encoded(std::string_view id) {
+  constexpr std::string_view plain =
+      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._";
+  constexpr std::string_view digits = "0123456789ABCDEF";
+  std::string encoded;
+  for (const char each : id) {
+    if (plain.find(each) != std::string_view::npos) {
+      encoded += each;
+    } else {
+      const auto byte = static_cast<unsigned char>(each);
+      encoded += {'%', digits[byte >> 4U], digits[byte & 15U]};
+    }
+  }
+  return encoded;
+}
+
 // The program adds this field, and not the node, so that the lines of earlier releases have it,
 // too. A node begins each line with `id`, and with `key` if `id` is not exact.
 std::string with_encoded_id(std::string_view line) {
   const std::string_view ids = line.substr(0, line.find(R"(,"sequence":)"));
   const boost::json::value fields = boost::json::parse(std::string(ids) + '}');
-  const std::string encoded = fields.as_object().contains("key")
-                                  ? text_at(fields, "key")
-                                  : casty::observe::percent_encoded(text_at(fields, "id"));
-  return std::string(ids) + R"(,"encoded_id":)" + boost::json::serialize(encoded) +
+  const std::string id = fields.as_object().contains("key")
+                             ? casty::observe::percent_decoded(text_at(fields, "key"))
+                             : text_at(fields, "id");
+  return std::string(ids) + R"(,"encoded_id":")" + fully_encoded(id) + '"' +
          std::string(line.substr(ids.size()));
 }
 
