@@ -52,6 +52,15 @@ RESPELLED = {
     " | template<class Part, class Allocator> void":
         "casty::wire::load(input_archive&, std::vector<Element, Allocator>&)"
         " | template<class Element, class Allocator> void",
+    # An alias names the same type, for a shorter error of clang.
+    "casty::actor_context::ask(const Ref&, Make) | template<class Ref, class Make,"
+    " class = typename Ref::entity_protocol, detail::if_takes_reply<Make> = 0> auto":
+        "casty::actor_context::ask(const Ref&, Make) | template<class Ref, class Make,"
+        " class = detail::entity_protocol_of<Ref>, detail::if_takes_reply<Make> = 0> auto",
+    "casty::actor_system::ask(const Ref&, Make) | template<class Ref, class Make,"
+    " class = typename Ref::entity_protocol, detail::if_takes_reply<Make> = 0> auto":
+        "casty::actor_system::ask(const Ref&, Make) | template<class Ref, class Make,"
+        " class = detail::entity_protocol_of<Ref>, detail::if_takes_reply<Make> = 0> auto",
 }
 
 

@@ -212,6 +212,8 @@ inline constexpr bool takes_reply = std::is_invocable_v<Make&, any_reply>;
 // clang explains these in fewer lines than constraints.
 template <class Make>
 using if_takes_reply = std::enable_if_t<takes_reply<Make>, int>;
+template <class Ref>
+using entity_protocol_of = typename Ref::entity_protocol;
 template <class Message, class Protocol>
 using if_whole_request = std::enable_if_t<accepts<Protocol, Message> && !takes_reply<Message>, int>;
 template <class Message, class Protocol>

@@ -148,12 +148,10 @@ class actor_system {
   auto ask(const actor_ref<Protocol>& ref, Make make) {
     return detail::ask_with_lambda<future>(services_, ref, make);
   }
-  // clang-format off: an error of clang quotes each line from the default argument to the name
   /// The same for an `entity_ref`. For a `sharded_ref`, `make` returns a `shard_envelope`.
-  template <class Ref, class Make,
-            class = typename Ref::entity_protocol, detail::if_takes_reply<Make> = 0> auto ask(
-      const Ref& ref, Make make) {
-    // clang-format on
+  template <class Ref, class Make, class = detail::entity_protocol_of<Ref>,
+            detail::if_takes_reply<Make> = 0>
+  auto ask(const Ref& ref, Make make) {
     return ref.template ask_with_lambda_from<future>(services_, make);
   }
   template <class MessageNeedsExactlyOneReplyTo, template <class> class Ref, class Protocol,
