@@ -329,6 +329,7 @@ endif
 test('bench goals', python, args: files('support/goals_test.py'), suite: 'bench')
 test('bench limits', python, args: files('support/limits_test.py'), suite: 'bench')
 test('bench steadiness', python, args: files('support/steadiness_test.py'), suite: 'bench')
+test('bench commit', python, args: files('support/commit_test.py'), suite: 'bench')
 test('bench interruption', python, args: files('support/interruption_test.py'), suite: 'bench')
 needs_test = [files('support/needs_test.py'), meson.project_build_root()]
 test('bench needs', python, args: [needs_test, 'Selection'], suite: 'bench', timeout: 120)

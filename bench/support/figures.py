@@ -201,6 +201,23 @@ def machine():
     }
 
 
+def commit(root: pathlib.Path = ROOT) -> str:
+    """The commit that a run measures; `unknown` outside of a clone.
+
+    It ends in `-dirty` if the code has uncommitted changes. Results and pages do not count, because
+    an earlier run of the same series may have replaced them."""
+    git = ["git", "-C", root]
+    if shutil.which("git") is None or not (root / ".git").exists():
+        return "unknown"
+    try:
+        name = run([*git, "rev-parse", "--short=8", "HEAD"]).strip()
+        changes = run([*git, "status", "--porcelain", "--untracked-files=no", "--",
+                       ":!*.json", ":!*.md", ":!*.svg"])
+    except Failed:
+        return "unknown"
+    return f"{name}-dirty" if changes else str(name)
+
+
 def of_compilers(options):
     """The compile times of casty, measured by compile_time/measure.py."""
     say("compilers: headers, behaviors, protocols")

@@ -45,6 +45,11 @@ class Runs(unittest.TestCase):
     def store_with(self, times: Iterable[int], *options: str) -> int:
         return self.status_with(times, f"--json={self.results}", *options)
 
+    def test_the_results_name_the_commit(self) -> None:
+        with unittest.mock.patch("support.figures.commit", return_value="0123abcd"):
+            self.assertEqual(self.store_with(itertools.repeat(100)), 0)
+        self.assertEqual(json.loads(self.results.read_text())["commit"], "0123abcd")
+
     def test_an_even_run_stores_its_times_and_the_computation(self) -> None:
         self.assertEqual(self.store_with(itertools.cycle([100, 105, 110])), 0)
         self.assertEqual(json.loads(self.results.read_text())["machine"]["computation_ns"], 105)
