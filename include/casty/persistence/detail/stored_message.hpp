@@ -96,8 +96,9 @@ template <class Message>
           meta::type_name<Message>};
 }
 
+// With braces instead of the parentheses, g++ 16.2 stops with an internal compiler error.
 template <class Message>
-inline constexpr message_reader reminder_reader = {};
+inline constexpr message_reader reminder_reader = message_reader();
 template <wire::detail::storable Message>
 inline constexpr message_reader reminder_reader<Message> =
     detail::reader_with<Message>(&read_storable<Message>);
