@@ -91,6 +91,8 @@ template <class Protocol>
 class entity_type {
  public:
   consteval explicit entity_type(std::string_view name) noexcept : name_(name) {}
+  // g++ 14.2 rejects the conversion of a literal for a local variable that is not `constexpr`.
+  consteval explicit entity_type(const char* name) noexcept : name_(name) {}
 
   [[nodiscard]] constexpr std::string_view name() const noexcept { return name_; }
   /// @throws  `casty::error` with too_large, like `sharded_ref`.
