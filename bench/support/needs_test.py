@@ -67,7 +67,8 @@ class Selection(unittest.TestCase):
         self.assertEqual(needed("package", "http"), {"libbenchmark-dev"})
         with tempfile.TemporaryDirectory() as folder:
             pathlib.Path(folder, "node_modules/pg").mkdir(parents=True)
-            self.assertLess(POSTGRES, needed("package", f"http --npm {folder}"))
+            # A dry run only checks that the program exists, so the test needs no Node.js.
+            self.assertLess(POSTGRES, needed("package", f"http --npm {folder} --node true"))
 
     def test_counts_need_only_the_tools_of_their_parts(self) -> None:
         for arguments, tools in (("goal_counts", {"valgrind", "linux-perf"}),
