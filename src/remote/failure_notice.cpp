@@ -1,11 +1,9 @@
 #include "remote/failure_notice.hpp"
 
 #include <string>
-#include <utility>
 
 #include "core/errc_traits.hpp"
 #include "core/error_detail.hpp"
-#include "remote/compat/failure_text.hpp"
 #include "remote/error_code.hpp"
 #include "remote/opcodes.hpp"
 #include "runtime/services/log_sink.hpp"
@@ -13,13 +11,10 @@
 
 namespace casty::remote {
 
-wire::byte_buffer failure_notice(std::uint16_t version, std::uint64_t incarnation,
-                                 std::uint64_t ask, sent_failure failure) {
-  if (version < facts_version) {
-    failure = compat::failure_for_older_peer(version, std::move(failure));
-  }
+wire::byte_buffer failure_notice(std::uint64_t incarnation, std::uint64_t ask,
+                                 const sent_failure& failure) {
   const bool is_explained = !failure.reason.empty() || failure.facts != detail::failure_facts() ||
-                            (version >= facts_version && detail::traits_of(failure.code).has_facts);
+                            detail::traits_of(failure.code).has_facts;
   wire::byte_buffer bytes;
   write_opcode(bytes, is_explained ? opcode::failed : opcode::no_reply);
   bytes.append_number(incarnation);
@@ -27,8 +22,6 @@ wire::byte_buffer failure_notice(std::uint16_t version, std::uint64_t incarnatio
   bytes.append_number(ask);
   if (is_explained) {
     write_text(bytes, failure.reason);
-  }
-  if (is_explained && version >= facts_version) {
     bytes.append_number(static_cast<std::uint8_t>(failure.facts.cause));
     bytes.append_number(static_cast<std::uint8_t>(failure.facts.is_unapplied));
     bytes.append_number(failure.facts.retry_after_seconds);
@@ -37,12 +30,8 @@ wire::byte_buffer failure_notice(std::uint16_t version, std::uint64_t incarnatio
 }
 
 // A later release may have further causes, and may append further facts.
-sent_failure read_failure(wire::byte_reader& from, errc code, const detail::ask_state& ask) {
+sent_failure read_failure(wire::byte_reader& from, errc code) {
   sent_failure failure{code, read_text(from)};
-  if (from.left() == 0) {
-    const auto& operations = static_cast<const detail::reply_operations&>(*ask.head.operations);
-    return compat::failure_from_older_peer(std::move(failure), operations.request);
-  }
   const auto cause = static_cast<detail::failure_cause>(from.read_number<std::uint8_t>());
   failure.facts.cause =
       cause <= detail::failure_cause::long_replay ? cause : detail::failure_cause::none;

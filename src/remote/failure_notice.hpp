@@ -6,7 +6,7 @@
 #include <exception>
 #include <string>
 
-#include "casty/core/detail/ask_state.hpp"
+#include "casty/core/detail/failure.hpp"
 #include "casty/core/error.hpp"
 #include "casty/wire/bytes.hpp"
 
@@ -20,17 +20,13 @@ struct sent_failure {
 
 /// Returns `opcode::failed` if there is a reason, or if the code can have facts, and otherwise
 /// `opcode::no_reply`. The facts are the cause and the flag, 1 byte each, and the seconds, 4 bytes.
-///
-/// @param version  Of the protocol with the peer; 0: unknown.
-[[nodiscard]] wire::byte_buffer failure_notice(std::uint16_t version, std::uint64_t incarnation,
-                                               std::uint64_t ask, sent_failure failure);
+[[nodiscard]] wire::byte_buffer failure_notice(std::uint64_t incarnation, std::uint64_t ask,
+                                               const sent_failure& failure);
 
 /// Reads the rest of an `opcode::failed`, behind the number of the ask.
 ///
-/// @param ask  The one that fails.
-/// @throws     `casty::error` with corrupt.
-[[nodiscard]] sent_failure read_failure(wire::byte_reader& from, errc code,
-                                        const detail::ask_state& ask);
+/// @throws  `casty::error` with corrupt.
+[[nodiscard]] sent_failure read_failure(wire::byte_reader& from, errc code);
 
 /// The end of an `opcode::down`: nothing for an actor that has stopped without a failure.
 void append_cause_of_end(wire::byte_buffer& to, const std::exception_ptr& failure);

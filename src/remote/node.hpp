@@ -138,9 +138,6 @@ class node final : public detail::remote_node,
   /// The session of a silent client lasts for this time. Its connections can be continued
   /// meanwhile.
   void set_client_session_timeout(duration timeout) noexcept { client_session_timeout_ = timeout; }
-  [[nodiscard]] std::uint16_t client_version(const std::string& address) const noexcept {
-    return endpoint_.inbound_version(address, net::lane::control);
-  }
   /// See `endpoint::source_of`.
   [[nodiscard]] std::string source_of(const net::node_identity& peer) const {
     return endpoint_.source_of(peer);

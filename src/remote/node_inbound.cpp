@@ -8,11 +8,11 @@
 
 #include "casty/remote/events.hpp"
 #include "net/transport/host_and_port.hpp"
-#include "remote/compat/failure_text.hpp"
 #include "remote/error_code.hpp"
 #include "remote/failure_notice.hpp"
 #include "remote/node.hpp"
 #include "remote/opcodes.hpp"
+#include "remote/previous/stale_codes.hpp"
 #include "remote/twins.hpp"
 #include "runtime/actor/death_watch.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
@@ -158,6 +158,7 @@ void node::refuse_asks(const net::node_identity& from, byte_view asks, errc erro
   put(from.address, bytes);
 }
 
+// Release 0.7 sends ids of zeros before an unsampled context.
 void node::on_trace(wire::byte_reader& reader) {
   detail::trace_context trace;
   do {
@@ -274,7 +275,10 @@ void node::on_no_reply(const net::node_identity& from, wire::byte_reader& reader
     return;
   }
   const errc error = error_from_peer(reader.read_number<std::uint8_t>());
-  const detail::failure_facts facts = compat::failure_from_older_peer({error}, {}).facts;
+  detail::failure_facts facts;
+  if (endpoint_.is_of_previous_release(from.address)) {
+    facts.cause = previous::cause_in(error);
+  }
   while (reader.left() != 0) {
     const auto number = reader.read_number<std::uint64_t>();
     const auto ask = take_pending(pending_asks_, number, from.address);
@@ -294,7 +298,7 @@ void node::on_failed(const net::node_identity& from, wire::byte_reader& reader) 
   const auto number = reader.read_number<std::uint64_t>();
   if (const auto ask = take_pending(pending_asks_, number, from.address);
       ask && ask->asker->ask() != nullptr) {
-    const sent_failure failure = read_failure(reader, error, *ask->asker->ask());
+    const sent_failure failure = read_failure(reader, error);
     detail::fail_ask(ask->asker->ask(), error, failure.facts, failure.reason);
     note_slow_refusal(*ask, error);
   }

@@ -40,7 +40,7 @@ void node::search_late_asks() {
   std::map<std::pair<std::string, std::uint64_t>, wire::byte_buffer> notices;
   const std::lock_guard lock(mutex_);
   const auto send = [this](const std::string& address, const wire::byte_buffer& bytes) {
-    if (bytes.size() != 0 && channel_to(address)->version() >= late_version) {
+    if (bytes.size() != 0) {
       put(address, bytes);
     }
   };

@@ -327,7 +327,6 @@ void node::connected(const std::string& address, net::lane lane) {
     }
     return;
   }
-  channel_to(address)->set_version(endpoint_.version_of(address, lane));
   if (!net::is_client_address(address)) {
     crashes_.connected(address);
   }

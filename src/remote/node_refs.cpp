@@ -121,8 +121,8 @@ class node::remote_reply_route final : public wire::reply_route {
     }
   }
   void fail(errc error, detail::failure_facts facts) override {
-    const wire::byte_buffer bytes = failure_notice(queue_->version(), incarnation_, number_,
-                                                   {error, detail::reason_scope::current(), facts});
+    const wire::byte_buffer bytes =
+        failure_notice(incarnation_, number_, {error, detail::reason_scope::current(), facts});
     queue_->enqueue_unbounded(bytes.view());
   }
 

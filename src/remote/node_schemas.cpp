@@ -142,7 +142,6 @@ bool node::deliver_with_plan(const detail::actor_handle& to, std::uint64_t finge
   return true;
 }
 
-// Nodes of release 0.6 ignore these bytes at the end of `opcode::resolved`.
 void node::append_own_schema(wire::byte_buffer& to, const wire::message_descriptor& own) {
   constexpr std::size_t message_bytes_max = 256U << 10U;
   if (own.description.size() <= schema_text_bytes_max && to.size() < message_bytes_max) {

@@ -26,7 +26,7 @@ enum class opcode : std::uint8_t {
   no_reply = 3,         ///< run, errc, numbers of the failed asks, 8 bytes each
   monitor = 4,          ///< run, actor: the sender has a ref to it
   down = 5,             ///< run, run of the sender, actor of the sender: it has stopped.
-                        ///< If it has failed, errc and a text follow, which older nodes ignore.
+                        ///< If it has failed, errc and a text follow.
   lookup = 6,           ///< ask of the sender, path, protocol, fingerprints of its messages
   resolved = 7,         ///< run, ask, actor of the sender; name and text of differing schemas
   unresolved = 8,       ///< run, ask, errc
@@ -37,21 +37,12 @@ enum class opcode : std::uint8_t {
   dropped = 13,         ///< run, then for each message that a full mailbox has dropped: actor of
                         ///< the sender, fingerprint
   trace = 14,           ///< id of a trace, 16 bytes, and of a span: the context of the next `tell`.
-                        ///< Flags other than 1 follow. Ids of zeros precede an unsampled context.
-  failed = 15,          ///< run, errc, number of the failed ask, 8 bytes, the reason.
-                        ///< From version 8 on, the facts follow: see failure_notice.hpp.
+                        ///< Flags other than 1 follow.
+  failed = 15,          ///< run, errc, number of the failed ask, 8 bytes, the reason, and the
+                        ///< facts: see failure_notice.hpp
   late = 16             ///< run, then for each late ask of the sender: its number, 8 bytes, its
                         ///< packed timeout, 2 bytes, and the microseconds that are left
 };
-
-/// The first version of the protocol with `opcode::trace`.
-inline constexpr std::uint16_t trace_version = 5;
-/// The same for `opcode::failed`.
-inline constexpr std::uint16_t failed_version = 6;
-/// The same for `opcode::late`, and for the codes from `errc::overloaded` on.
-inline constexpr std::uint16_t late_version = 7;
-/// The same for the facts in `opcode::failed`.
-inline constexpr std::uint16_t facts_version = 8;
 
 [[nodiscard]] inline opcode kind_of(byte_view message) noexcept {
   return message.empty() ? opcode{}

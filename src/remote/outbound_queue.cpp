@@ -72,7 +72,7 @@ wire::byte_buffer loss_notice_for(const net::peer_session& last) {
 bool is_for(std::uint64_t incarnation, byte_view message, bool may_have_arrived) {
   switch (kind_of(message)) {
     case opcode::lookup:
-    case opcode::trace:  // the next incarnation may run an earlier release
+    case opcode::trace:  // it would apply to another `tell` if its own is dropped
       return false;
     case opcode::schema:
       return true;
@@ -111,7 +111,7 @@ wire::send_result outbound_queue::enqueue(byte_view message, const addressee& re
   if (waiting_.size() != 0 && waiting_.size() + message.size() > bytes_max) {
     return wire::send_result::would_block;
   }
-  if (detail::current_trace.is_active() && version_ >= trace_version) [[unlikely]] {
+  if (detail::current_trace.is_active()) [[unlikely]] {
     append_trace();
   }
   return append(message) ? wire::send_result::accepted : wire::send_result::would_block;
@@ -262,20 +262,13 @@ bool outbound_queue::append(byte_view message) {
   return true;
 }
 
-// Release 0.3 reads only the first ids, and takes them as sampled.
 void outbound_queue::append_trace() {
   const detail::trace_context& trace = detail::current_trace;
   wire::byte_buffer note;
   write_opcode(note, opcode::trace);
-  const auto append_ids = [&note](const detail::trace_context& context) {
-    note.append_number(context.high);
-    note.append_number(context.low);
-    note.append_number(context.span);
-  };
-  if (!trace.is_sampled()) {
-    append_ids({});
-  }
-  append_ids(trace);
+  note.append_number(trace.high);
+  note.append_number(trace.low);
+  note.append_number(trace.span);
   if (trace.flags != detail::trace_context::sampled) {
     note.append_number(trace.flags);
   }
@@ -309,16 +302,6 @@ void outbound_queue::drain_soon() {
 std::size_t outbound_queue::shared_bytes() {
   const std::lock_guard lock(mutex_);
   return shared_bytes_;
-}
-
-std::uint16_t outbound_queue::version() {
-  const std::lock_guard lock(mutex_);
-  return version_;
-}
-
-void outbound_queue::set_version(std::uint16_t version) {
-  const std::lock_guard lock(mutex_);
-  version_ = version;
 }
 
 std::size_t outbound_queue::queued_bytes() {
@@ -390,7 +373,6 @@ outbound_queue::losses outbound_queue::forget(const net::lost_messages& unacknow
     waiting_ = std::move(kept);
     notices_ = loss_notice_for(unacknowledged.last);
     is_connected_ = incarnation != 0;
-    version_ = 0;
     ++losses_;
     incarnation_ = incarnation;
     refusing_actors_.clear();

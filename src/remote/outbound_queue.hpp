@@ -90,12 +90,8 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   /// Null unless the node has reported a schema that lacks fields of this type.
   [[nodiscard]] std::shared_ptr<const wire::field_plan> lossy_plan_for(
       const wire::message_descriptor& descriptor);
-  /// See `set_version`; 0: unknown.
-  [[nodiscard]] std::uint16_t version();
 
   // On the network's thread.
-  /// The version of the protocol that the connection uses.
-  void set_version(std::uint16_t version);
   [[nodiscard]] bool is_empty() { return queued_bytes() == 0; }
   [[nodiscard]] std::size_t queued_bytes();
   /// The part of `shared_limit::bytes` that waits here.
@@ -153,7 +149,6 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   // The `opcode::peer_lost` and the messages that precede the next one, each after its length.
   wire::byte_buffer notices_;
   bool is_connected_ = false;  // or was, since the last loss
-  std::uint16_t version_ = 0;  // 0: unknown
   std::uint64_t losses_ = 0;
   std::uint64_t incarnation_ = 0;  // the incarnation after the last loss
   waiter_lists waiters_;

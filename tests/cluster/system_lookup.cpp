@@ -4,10 +4,12 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <doctest/doctest.h>
 
+#include "casty/runtime/trace.hpp"
 #include "support/cluster_world.hpp"
 
 namespace {
@@ -148,6 +150,52 @@ TEST_CASE("cluster/system: the log names an actor whose messages other nodes can
 
   CHECK(found.error() == errc::dead_target);
   CHECK(named == std::vector<std::string>{"/user/caller"});
+}
+
+struct GetTable {
+  casty::reply_to<actor_ref<GetNumber>> reply_to;
+};
+
+// The first node gets the ref through the second one, so it has never talked to the third one.
+actor_ref<GetNumber> introduced(const cluster_world& world, behavior<GetNumber> table) {
+  world[2].spawn(std::move(table), "table");
+  const auto known = world[1].lookup<GetNumber>("/user/table", address_of(2)).get();
+  world[1].spawn(behaviors::receive<GetTable>([known](const GetTable&) { return known; }), "list");
+  return world[0].ask<GetTable>(world[0].lookup<GetTable>("/user/list", address_of(1)).get()).get();
+}
+
+TEST_CASE("cluster/system: the first failure from a node has its code and its text") {
+  const cluster_world world(1);
+  const auto table = introduced(world, behaviors::receive<GetNumber>([](const GetNumber& m) {
+                                  m.reply_to.fail(errc::bad_argument, "row 9 does not exist");
+                                }));
+
+  try {
+    (void)world[0].ask<GetNumber>(table).get();
+    FAIL("the ask has a reply");
+  } catch (const casty::error& failed) {
+    CHECK(failed.code() == errc::bad_argument);
+    CHECK(std::string(failed.what()).ends_with("row 9 does not exist"));
+  }
+}
+
+TEST_CASE("cluster/system: the first message to a node continues a trace, also an unsampled one") {
+  for (const std::string flags : {"01", "00"}) {
+    std::string received;
+    const cluster_world world(1);
+    const auto table = introduced(world, behaviors::receive<GetNumber>([&](const GetNumber& m) {
+                                    received = casty::current_traceparent();
+                                    m.reply_to.tell(1);
+                                  }));
+    const std::string trace = "00-0102030405060708090a0b0c0d0e0f10-";
+    const casty::trace_scope scope(trace + "1112131415161718-" + flags,
+                                   casty::unsampled_trace::pass_on);
+
+    CHECK(world[0].ask<GetNumber>(table).get() == 1);
+
+    CHECK(received.starts_with(trace));
+    CHECK(received.ends_with(flags));
+  }
 }
 
 // Its function looks like one for cereal, and does not compile with casty's archives.

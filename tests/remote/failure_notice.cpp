@@ -2,13 +2,12 @@
 
 #include <cstdint>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include <doctest/doctest.h>
 
-#include "remote/compat/failure_text.hpp"
 #include "remote/opcodes.hpp"
+#include "remote/previous/stale_codes.hpp"
 
 namespace failure_notice_test {
 
@@ -17,23 +16,18 @@ using casty::detail::failure_cause;
 using casty::remote::sent_failure;
 namespace remote = casty::remote;
 
-struct Pay {};
-
-// The failure as a current node reads it for an ask with the request `Pay`.
-sent_failure sent_with(std::uint16_t version, const sent_failure& failure) {
-  const casty::wire::byte_buffer bytes = remote::failure_notice(version, 1, 2, failure);
+// The failure as the asker's node reads it.
+sent_failure sent(const sent_failure& failure) {
+  const casty::wire::byte_buffer bytes = remote::failure_notice(1, 2, failure);
   casty::wire::byte_reader reader(bytes.view());
   const auto kind = static_cast<remote::opcode>(reader.read_number<std::uint8_t>());
   CHECK(reader.read_number<std::uint64_t>() == 1);
   const auto code = static_cast<errc>(reader.read_number<std::uint8_t>());
   CHECK(reader.read_number<std::uint64_t>() == 2);
-  casty::detail::ask_state ask{};
-  ask.head.operations = &casty::detail::reply_operations_of<int, Pay>;
-  return kind == remote::opcode::failed ? remote::read_failure(reader, code, ask)
-                                        : remote::compat::failure_from_older_peer({code}, {});
+  return kind == remote::opcode::failed ? remote::read_failure(reader, code) : sent_failure{code};
 }
 
-TEST_CASE("remote/failure_notice: the facts and the reason arrive in protocols 7 and 8") {
+TEST_CASE("remote/failure_notice: the code, the facts and the reason arrive") {
   const std::vector<sent_failure> failures{
       {errc::full, "many keys", {failure_cause::key_limit, true, 86'400}},
       {errc::full, "many reminders", {.is_unapplied = true}},
@@ -43,27 +37,33 @@ TEST_CASE("remote/failure_notice: the facts and the reason arrive in protocols 7
       {errc::conflict, "", {failure_cause::stale_attempt}},
       {errc::conflict, "", {failure_cause::stale_request}}};
 
-  for (const std::uint16_t version : {std::uint16_t{7}, remote::facts_version}) {
-    for (const sent_failure& each : failures) {
-      const sent_failure received = sent_with(version, each);
+  for (const sent_failure& each : failures) {
+    const sent_failure received = sent(each);
 
-      CHECK(received.facts == each.facts);
-      CHECK(received.reason == each.reason);
-    }
+    CHECK(received.code == each.code);
+    CHECK(received.facts == each.facts);
+    CHECK(received.reason == each.reason);
   }
 }
 
-TEST_CASE("remote/failure_notice: no text and no code stands for a fact in protocol 8") {
+TEST_CASE("remote/failure_notice: no text and no code stands for a fact") {
   for (const sent_failure& each :
        {sent_failure{errc::full, "x; the request was not applied"}, sent_failure{errc::conflict},
         sent_failure{errc::mailbox_full, "Pay has not reached its handler"}}) {
-    CHECK(sent_with(remote::facts_version, each).facts == casty::detail::failure_facts());
+    CHECK(sent(each).facts == casty::detail::failure_facts());
   }
 }
 
-TEST_CASE("remote/failure_notice: an older node's loss of another message proves nothing") {
-  CHECK_FALSE(
-      sent_with(7, {errc::mailbox_full, "RelayPay", {.is_unapplied = true}}).facts.is_unapplied);
+TEST_CASE("remote/failure_notice: a failure with only a code is a no_reply") {
+  const casty::wire::byte_buffer bytes = remote::failure_notice(1, 2, {errc::persist_failed});
+
+  CHECK(remote::kind_of(bytes.view()) == remote::opcode::no_reply);
+  CHECK(bytes.size() == 18);
 }
+
+// Release 0.7 sends these codes in an `opcode::no_reply`.
+static_assert(remote::previous::cause_in(errc::conflict) == failure_cause::stale_attempt);
+static_assert(remote::previous::cause_in(errc::bad_argument) == failure_cause::stale_request);
+static_assert(remote::previous::cause_in(errc::no_reply) == failure_cause::none);
 
 }  // namespace failure_notice_test

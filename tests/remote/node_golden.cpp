@@ -263,7 +263,7 @@ TEST_CASE("remote/node: the bytes between nodes equal the golden file, with any 
   }
 }
 
-TEST_CASE("remote/node: the additions of version 5 equal their golden file") {
+TEST_CASE("remote/node: the bytes of a traced message equal their golden file") {
   exchange nodes(1);
   nodes.b.system.spawn(account(), "account");
   const actor_ref<golden::Account> remote = nodes.lookup();
@@ -274,7 +274,7 @@ TEST_CASE("remote/node: the additions of version 5 equal their golden file") {
     CHECK(nodes.a.system.ask<golden::GetBalance>(remote).wait().has_value());
   });
 
-  support::check_golden("remote/golden/version_5.txt", nodes.bytes.text());
+  support::check_golden("remote/golden/trace.txt", nodes.bytes.text());
 }
 
 }  // namespace

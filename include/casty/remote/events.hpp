@@ -5,8 +5,6 @@
 #include <cstddef>
 #include <string>
 
-#include "casty/core/deprecated.hpp"
-
 namespace casty {
 
 /// The connection to another node has ended permanently: the node has terminated, has restarted,
@@ -20,9 +18,6 @@ struct node_lost {
   std::size_t unknown = 0;  ///< messages that may have arrived
 };
 
-// Implicit constructors use the deprecated fields.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 /// A message type has schemas on two nodes that differ by more than fields at the end. The
 /// receiving node rejects messages of this type, and they are lost. Other types are not affected.
 /// Both nodes publish this event once.
@@ -32,12 +27,9 @@ struct schema_mismatch {
   std::string field;    ///< first difference, as text: "field 2: i64 here, text there"
   std::string local;    ///< the schemas; empty if the type is unknown
   std::string remote;
-  CASTY_DEPRECATED_FIELD("use local") std::string here = local;
-  CASTY_DEPRECATED_FIELD("use remote") std::string there = remote;
 
   [[nodiscard]] static schema_mismatch of(std::string address, std::string type, std::string local,
                                           std::string remote);
 };
-#pragma GCC diagnostic pop
 
 }  // namespace casty

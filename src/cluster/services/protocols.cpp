@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 #include <mutex>
-#include <set>
 
 #include "casty/cluster/system.hpp"
 #include "core/fork_locks.hpp"
@@ -16,7 +15,6 @@ namespace {
 struct protocol_table {
   std::mutex mutex;
   std::map<const void*, const wire::protocol_descriptor*> by_key;
-  std::set<const void*> with_local_services;
 };
 
 // Files describe their protocols before `main`, in any order. Nodes may outlive static objects.
@@ -36,18 +34,6 @@ const wire::protocol_descriptor* detail::description_of(const void* protocol) {
   const std::lock_guard lock(table.mutex);
   const auto found = table.by_key.find(protocol);
   return found == table.by_key.end() ? nullptr : found->second;
-}
-
-void detail::keep_services_local(const void* protocol) {
-  protocol_table& table = protocols();
-  const std::lock_guard lock(table.mutex);
-  table.with_local_services.insert(protocol);
-}
-
-bool detail::has_local_services(const void* protocol) {
-  protocol_table& table = protocols();
-  const std::lock_guard lock(table.mutex);
-  return table.with_local_services.contains(protocol);
 }
 
 cluster::known_protocol cluster::find_protocol(std::string_view name) {

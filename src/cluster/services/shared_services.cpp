@@ -6,7 +6,6 @@
 #include <span>
 
 #include "casty/core/error.hpp"
-#include "casty/remote/detail/reachability.hpp"
 #include "casty/remote/detail/remote_node.hpp"
 #include "casty/wire/bytes.hpp"
 #include "casty/wire/schema.hpp"
@@ -38,16 +37,9 @@ shared_services::shared_services(actor_system& system, wire::ref_codec& refs, st
 }
 
 // A value contains the fingerprints of the protocol's messages, the refs, and the hashes of the
-// messages' names. Nodes of 94109b0 neither write nor read the hashes.
+// messages' names.
 void shared_services::share(std::string_view name, const void* protocol,
                             const std::vector<detail::actor_handle>& actors) {
-  if (detail::has_local_services(protocol) && !name.starts_with("broadcast ")) {
-    system_.log().info(
-        "a service is not shared with other nodes: its protocol needs "
-        "casty_local = false",
-        {{"service", name}});
-    return;
-  }
   const wire::protocol_descriptor* const descriptor = detail::description_of(protocol);
   if (descriptor == nullptr) {
     system_.log().info(

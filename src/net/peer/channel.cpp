@@ -192,7 +192,6 @@ void channel::connected(const authenticated_peer& remote) {
     reset_session(remote.peer.incarnation);
   }
   peer_ = remote.peer.incarnation;
-  version_ = remote.version;
   const std::size_t earlier_bytes = unacknowledged_.bytes();
   const bool is_possible = unacknowledged_.connected(remote.received);
   endpoint_.unacknowledged_bytes() -= earlier_bytes - unacknowledged_.bytes();

@@ -33,8 +33,6 @@ class channel final {
   [[nodiscard]] const std::string& address() const noexcept { return address_; }
   [[nodiscard]] lane used_lane() const noexcept { return lane_; }
   [[nodiscard]] std::uint64_t session() const noexcept { return session_; }
-  /// Of the protocol, as agreed in the last handshake; 0 before the first one.
-  [[nodiscard]] std::uint16_t version() const noexcept { return version_; }
   [[nodiscard]] std::size_t unacknowledged_bytes() const noexcept {
     return unacknowledged_.bytes();
   }
@@ -97,7 +95,6 @@ class channel final {
   duration wait_ = {};
   link_problem problem_;
   duration problem_at_ = {};
-  std::uint16_t version_ = 0;
   bool has_refused_ = false;  // a message, because the buffer was full
   bool is_moving_ = false;    // to the peer's connection, which causes no events
   bool is_shut_ = false;

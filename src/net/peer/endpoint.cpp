@@ -6,6 +6,7 @@
 
 #include "net/peer/channel.hpp"
 #include "net/peer/connection.hpp"
+#include "net/previous/peer_release.hpp"
 
 namespace casty::net {
 
@@ -190,14 +191,9 @@ std::uint64_t endpoint::session_to(const std::string& address, lane lane) const 
   return found == channels_.end() ? 0 : found->second->session();
 }
 
-std::uint16_t endpoint::version_of(const std::string& address, lane lane) const noexcept {
-  const auto found = channels_.find({address, lane});
-  return found == channels_.end() ? 0 : found->second->version();
-}
-
-std::uint16_t endpoint::inbound_version(const std::string& address, lane lane) const noexcept {
-  const connection* const inbound = idle_inbound(address, lane);
-  return inbound == nullptr || !inbound->peer() ? 0 : inbound->peer()->version;
+bool endpoint::is_of_previous_release(const std::string& address) const noexcept {
+  const auto found = peers_.find(address);
+  return found != peers_.end() && found->second.is_of_previous_release;
 }
 
 nonce endpoint::new_nonce() {
@@ -300,6 +296,7 @@ ack_tracker* endpoint::accept_peer(connection& inbound, const authenticated_peer
     peer.session[lane_index] = remote.session;
   }
   peer.inbound[lane_index] = &inbound;
+  peer.is_of_previous_release = runs_previous_release(remote);
   peer.last_connected = transport_.now();
   for (unsigned each = 0; each < lanes; ++each) {
     // A peer that connects again has lost its earlier connection, although this node may not have

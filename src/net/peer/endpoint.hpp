@@ -198,10 +198,8 @@ class endpoint {
 
   /// The number of the session for messages to `address`; 0 if there is none.
   [[nodiscard]] std::uint64_t session_to(const std::string& address, lane lane) const noexcept;
-  /// The version of the protocol for messages to `address`; 0 if it is not known yet.
-  [[nodiscard]] std::uint16_t version_of(const std::string& address, lane lane) const noexcept;
-  /// The same for `send_best_effort` to a client.
-  [[nodiscard]] std::uint16_t inbound_version(const std::string& address, lane lane) const noexcept;
+  /// Whether the peer runs the release before this one. Known before its first message arrives.
+  [[nodiscard]] bool is_of_previous_release(const std::string& address) const noexcept;
 
   // For channels and connections.
   [[nodiscard]] transport& used_transport() noexcept { return transport_; }
@@ -250,6 +248,7 @@ class endpoint {
     std::uint64_t session[lanes] = {};  // of `acks`
     connection* inbound[lanes] = {};
     duration last_connected = {};
+    bool is_of_previous_release = false;
 
     [[nodiscard]] bool is_connected() const noexcept;
   };

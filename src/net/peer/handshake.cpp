@@ -21,6 +21,10 @@ namespace {
 
 constexpr std::uint32_t magic = 0x59545343;  // "CSTY"
 
+constexpr std::string_view version_remedy =
+    "; if a node or client runs an older release than 0.7, update all nodes and clients to casty "
+    "0.7 first, or stop all nodes and start the new release";
+
 // The bodies of the frames. Later versions may add fields at their ends.
 struct hello_body {
   std::uint32_t magic = 0;
@@ -62,14 +66,14 @@ byte_view append(wire::byte_buffer& out, frame_kind kind, const Body& body) {
 
 // Bodies begin with the number of their fields. Further fields of a later version are ignored.
 template <class Body>
-Body read_body(byte_view bytes, wire::missing_fields missing = wire::missing_fields::refused) {
+Body read_body(byte_view bytes) {
   constexpr auto known = static_cast<std::byte>(meta::fields<Body>::size);
   std::vector<std::byte> readable(bytes.begin(), bytes.end());
   if (!readable.empty() && readable.front() > known) {
     readable.front() = known;
   }
   wire::input_archive archive;
-  archive.begin(readable, missing);
+  archive.begin(readable, wire::missing_fields::refused);
   Body body;
   archive(body);
   return body;
@@ -137,7 +141,11 @@ refusal unexpected(const frame& incoming) {
 refusal read_refusal(byte_view body) {
   const auto read = read_body<refusal_body>(body);
   const auto most = static_cast<std::uint8_t>(refusal_reason::too_many_clients);
-  return {static_cast<refusal_reason>(std::min(read.reason, most)), read.detail};
+  refusal found{static_cast<refusal_reason>(std::min(read.reason, most)), read.detail};
+  if (found.reason == refusal_reason::version) {
+    found.detail += version_remedy;  // an older node does not know it
+  }
+  return found;
 }
 
 void append_refusal(wire::byte_buffer& out, const refusal& refusal) {
@@ -173,10 +181,11 @@ std::optional<refusal> objection(const node_credentials& terms, const hello_body
     return refusal{refusal_reason::not_casty, "the peer does not use the protocol of casty"};
   }
   if (to.least > version_max || to.most < version_min || to.least > to.most) {
-    return refusal{refusal_reason::version, "versions " + std::to_string(to.least) + " to " +
-                                                std::to_string(to.most) + ", here " +
-                                                std::to_string(version_min) + " to " +
-                                                std::to_string(version_max)};
+    return refusal{refusal_reason::version,
+                   "protocol versions " + std::to_string(to.least) + " to " +
+                       std::to_string(to.most) + ", but " + terms.self.address + " has " +
+                       std::to_string(version_min) + " to " + std::to_string(version_max) +
+                       std::string(version_remedy)};
   }
   if (to.cluster != terms.cluster) {
     return refusal{refusal_reason::cluster, "cluster '" + to.cluster.substr(0, 100) + "', but " +
@@ -285,13 +294,11 @@ dialer::dialer(const node_credentials& terms, lane lane, std::uint64_t session, 
       known_as_(std::move(known_as)) {}
 
 void dialer::start(wire::byte_buffer& out) {
-  const std::uint16_t least =
-      is_client_address(credentials_.self.address) ? client_version : version_min;
   append_body(transcript_,
               append(out, frame_kind::hello,
-                     hello_body{magic, least, version_max, credentials_.cluster, credentials_.self,
-                                expected_, static_cast<std::uint8_t>(lane_), session_,
-                                !credentials_.secret.empty(), nonce_}));
+                     hello_body{magic, version_min, version_max, credentials_.cluster,
+                                credentials_.self, expected_, static_cast<std::uint8_t>(lane_),
+                                session_, !credentials_.secret.empty(), nonce_}));
 }
 
 bool dialer::take(const frame& incoming, wire::byte_buffer& out) {
@@ -379,7 +386,7 @@ bool acceptor::take_hello(byte_view body, wire::byte_buffer& out) {
 }
 
 bool acceptor::take_proof(byte_view body, wire::byte_buffer& out) {
-  const auto decoded = read_body<proof_body>(body, wire::missing_fields::defaulted);
+  const auto decoded = read_body<proof_body>(body);
   const auto secret = secret_of(credentials_, claimed_peer_->peer, dialer_role, transcript_,
                                 {decoded.proof, decoded.previous});
   if (!secret) {

@@ -29,13 +29,10 @@
 
 namespace casty::net {
 
-/// Versions of the protocol that this code speaks. `version_min` never changes. Increase
-/// `version_max` for each addition, and send the addition only to peers with that version: see
-/// docs/decisions/0057-levels-and-earlier-releases.md.
-inline constexpr std::uint16_t version_min = 4;
-inline constexpr std::uint16_t version_max = 8;
-/// The first version with clients.
-inline constexpr std::uint16_t client_version = 6;
+/// Versions of the protocol that this code speaks. Each release has its own `version_max`, and
+/// `version_min` is the `version_max` of the release before it.
+inline constexpr std::uint16_t version_min = 8;
+inline constexpr std::uint16_t version_max = 9;
 
 /// The limit for frames of the handshake.
 inline constexpr std::uint32_t handshake_bytes_max = 4096;

@@ -291,8 +291,7 @@ TEST_CASE("cluster/shared_services: a service without a common schema is ignored
   CHECK(desk.find(key).get().size() == 2);  // it may only have gained a field
   CHECK(warnings.empty());
 
-  SUBCASE("another name") { value.back() = static_cast<char>(value.back() ^ 1); }
-  SUBCASE("a record of 94109b0, without names") { value.resize(value.size() - 8); }
+  value.back() = static_cast<char>(value.back() ^ 1);  // the hash of its name
   services.record_changed(2, record, &value);
   CHECK(desk.find(key).get().size() == 1);
   CHECK(warnings == std::vector<std::string>{"a service of another member cannot be used"});

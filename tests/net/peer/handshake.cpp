@@ -8,6 +8,8 @@
 
 #include <doctest/doctest.h>
 
+#include "net/previous/peer_release.hpp"
+
 #include "casty/core/error.hpp"
 #include "support/bytes.hpp"
 
@@ -141,22 +143,77 @@ TEST_CASE("net/peer/handshake: a refusal reaches both sides, with its reason") {
   }
 }
 
-// Version 1 has another format for messages to actors.
-TEST_CASE("net/peer/handshake: a node that supports only version 1 is refused") {
-  const node_credentials local = credentials_of("here:1");
-  const node_credentials remote = credentials_of("there:2");
-  dialer caller(local, lane::user, 3, ones);
-  acceptor called(remote, twos);
+// The first frame of a dialer that supports these versions.
+byte_buffer hello_of(dialer& caller, std::uint16_t least, std::uint16_t most) {
   byte_buffer hello;
   caller.start(hello);
   // After the number of fields and the magic number: the lowest and the highest version.
   const std::size_t versions = casty::net::frame_head_bytes + 1 + sizeof(std::uint32_t);
-  hello.overwrite_number(versions, std::uint16_t{1});
-  hello.overwrite_number(versions + sizeof(std::uint16_t), std::uint16_t{1});
+  hello.overwrite_number(versions, least);
+  hello.overwrite_number(versions + sizeof(std::uint16_t), most);
+  return hello;
+}
+
+constexpr std::string_view version_remedy =
+    "update all nodes and clients to casty 0.7 first, or stop all nodes and start the new release";
+
+TEST_CASE("net/peer/handshake: a caller of release 0.6 is refused, with the remedy") {
+  const node_credentials local = credentials_of("here:1");
+  const node_credentials remote = credentials_of("there:2");
+  dialer caller(local, lane::user, 3, ones);
+  acceptor called(remote, twos);
+  byte_buffer hello = hello_of(caller, 4, 7);
+
   byte_buffer reply;
   CHECK(hand_over(hello, called, reply));
+
   REQUIRE(called.refused());
   CHECK(called.refused()->reason == refusal_reason::version);
+  CHECK(called.refused()->detail.ends_with(version_remedy));
+  CHECK(std::string_view(reinterpret_cast<const char*>(reply.view().data()), reply.size())
+            .ends_with(version_remedy));
+}
+
+TEST_CASE("net/peer/handshake: the refusal by a node of release 0.6 gains the remedy") {
+  const node_credentials local = credentials_of("here:1");
+  dialer caller(local, lane::user, 3, ones);
+  const std::string_view detail = "versions 8 to 9, here 4 to 7";
+  byte_buffer refusal;
+  const std::size_t begin = casty::net::begin_frame(refusal, casty::net::frame_kind::refusal);
+  refusal.append_varint(2);  // fields
+  refusal.append_number(static_cast<std::uint8_t>(refusal_reason::version));
+  refusal.append_varint(detail.size());
+  refusal.append(detail.data(), detail.size());
+  casty::net::end_frame(refusal, begin, casty::net::handshake_bytes_max);
+
+  byte_buffer reply;
+  CHECK(hand_over(refusal, caller, reply));
+
+  REQUIRE(caller.refused());
+  CHECK(caller.refused()->detail.starts_with(detail));
+  CHECK(caller.refused()->detail.ends_with(version_remedy));
+}
+
+TEST_CASE("net/peer/handshake: both sides recognize the version of release 0.7") {
+  const node_credentials local = credentials_of("here:1", "");
+  const node_credentials remote = credentials_of("there:2", "");
+  for (const std::uint16_t most : {std::uint16_t{8}, casty::net::version_max}) {
+    dialer caller(local, lane::user, 3, ones);
+    acceptor called(remote, twos);
+    byte_buffer sent = hello_of(caller, 4, most);
+
+    byte_buffer reply;
+    (void)hand_over(sent, called, reply);
+    (void)hand_over(reply, caller, sent);
+    REQUIRE(hand_over(sent, called, reply));
+    REQUIRE(called.peer());
+    called.welcome(0, reply);
+    REQUIRE(hand_over(reply, caller, sent));
+
+    REQUIRE(caller.peer());
+    CHECK(casty::net::runs_previous_release(*called.peer()) == (most == 8));
+    CHECK(casty::net::runs_previous_release(*caller.peer()) == (most == 8));
+  }
 }
 
 TEST_CASE("net/peer/handshake: a replayed handshake is refused") {

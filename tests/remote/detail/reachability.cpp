@@ -17,7 +17,6 @@ namespace reachability_test {
 
 namespace behaviors = casty::behaviors;
 namespace simulation = casty::simulation;
-using casty::detail::was_local;
 
 struct Printed {
   template <class Writer>
@@ -28,18 +27,20 @@ struct Printed {
 struct Print {
   std::map<int, casty::actor_ref<Printed>> printers;
 };
+struct Printer : casty::protocol<Print> {
+  [[maybe_unused]] static constexpr bool casty_local = true;
+};
 struct Notify {
   std::variant<int, casty::actor_ref<int>> listener;
+  std::map<int, casty::actor_ref<int>> others = {};
 };
-struct Shared : casty::protocol<Notify> {
-  static constexpr bool casty_local = false;
-};
-struct Listed {
-  std::vector<casty::actor_ref<int>> listeners;
-  casty::reply_to<std::map<int, int>> reply_to;
+struct Local : casty::protocol<Notify> {
+  [[maybe_unused]] static constexpr bool casty_local = true;
 };
 
-static_assert(was_local<adapted::Order> && was_local<adapted::Find> && !was_local<Listed>);
+static_assert(casty::detail::can_be_found<adapted::Order>);
+static_assert(casty::detail::can_be_found<adapted::Find>);
+static_assert(!casty::detail::can_be_found<Local>);
 
 struct State {
   std::map<unsigned, casty::broadcast_ref<Notify>> broadcasts;
@@ -54,24 +55,24 @@ void offer(simulation::node& node, const char* name) {
 }
 
 void start(simulation::node& node, State& state) {
-  offer<Notify>(node, "local");
-  offer<Shared>(node, "shared");
+  offer<Local>(node, "local");
+  offer<Notify>(node, "shared");
   const auto count = [&state](const Notify&) { ++state.received; };
   state.broadcasts.emplace(
       node.number(),
       node.system().spawn(behaviors::broadcasted(behaviors::receive<Notify>(count)), "all"));
 }
 
-TEST_CASE("remote/detail/reachability: a service that 0.5 kept local is shared on request") {
+TEST_CASE("remote/detail/reachability: a service is shared unless its protocol is local") {
   support::on_formed_clusters<State>(3, start, [](simulation::cluster& c, const State& /*state*/) {
     const casty::receptionist desk(c[0].system());
 
-    CHECK(desk.find(casty::service_key<Notify>("local")).get().size() == 1);
-    CHECK(desk.find(casty::service_key<Shared>("shared")).get().size() == 3);
+    CHECK(desk.find(casty::service_key<Local>("local")).get().size() == 1);
+    CHECK(desk.find(casty::service_key<Notify>("shared")).get().size() == 3);
   });
 }
 
-TEST_CASE("remote/detail/reachability: a broadcast of such a protocol reaches each node") {
+TEST_CASE("remote/detail/reachability: a broadcast with refs in containers reaches each node") {
   support::on_formed_clusters<State>(3, start, [](simulation::cluster& c, const State& state) {
     state.broadcasts.at(0).tell(Notify{1});
     c.run_for(casty::duration::seconds(1));
@@ -80,12 +81,12 @@ TEST_CASE("remote/detail/reachability: a broadcast of such a protocol reaches ea
   });
 }
 
-TEST_CASE("remote/detail/reachability: a name compiles no function that 0.5 left alone") {
+TEST_CASE("remote/detail/reachability: a name compiles no function of a local protocol") {
   const support::cluster_world world(1);
 
-  world[0].spawn(behaviors::receive<Print>(behaviors::ignore<Print>), "printer");
+  world[0].spawn(behaviors::receive<Printer>(behaviors::ignore<Print>), "printer");
 
-  CHECK(casty::detail::description_of(casty::detail::identity_of<Print>()) == nullptr);
+  CHECK(casty::detail::description_of(casty::detail::identity_of<Printer>()) == nullptr);
 }
 
 }  // namespace reachability_test
