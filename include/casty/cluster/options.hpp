@@ -12,7 +12,6 @@
 #include "casty/config/cluster_profile.hpp"
 #include "casty/config/safe_defaults.hpp"
 #include "casty/config/shared_configuration.hpp"
-#include "casty/core/deprecated.hpp"
 #include "casty/core/duration.hpp"
 #include "casty/runtime/log.hpp"
 
@@ -28,9 +27,6 @@ struct tls_files {
   std::string crl = {};  ///< the list of revoked certificates; optional
 };
 
-// Implicit constructors use the deprecated fields.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 /// Options of a node.
 struct cluster_options {
   /// Name of the cluster; nodes with another name are refused. Also names the system in logs.
@@ -57,9 +53,6 @@ struct cluster_options {
   bool insecure = false;
   /// A node that has been unreachable for this time is lost: see `node_lost`.
   duration unreachable_timeout = duration::seconds(10);
-  /// Replaces `unreachable_timeout`, if it is not 10 s.
-  CASTY_DEPRECATED_FIELD("use unreachable_timeout")
-  duration unreachable_max = duration::seconds(10);
 
   // Membership. A node with none of the next four options only does remoting. It becomes a cluster
   // of one when it spawns entities or a singleton, or arrives at a barrier.
@@ -115,12 +108,6 @@ struct cluster_options {
   std::string previous_client_secret = {};
   /// The most clients of the cluster at a time, up to 1,000. The value of the leader applies.
   std::uint32_t clients_max = 1000;
-
-  /// Keeps a rollback possible. docs/updating-casty.md has the level of each release, from 6 on.
-  /// While any member has this option, the first use of a later feature fails with `unavailable`,
-  /// or with `timeout` if casty retries the request. Set it on all nodes. It does not lower a level
-  /// that the cluster already requires. Empty: a first use raises the level.
-  std::optional<std::uint32_t> level_max = {};
   /// With false, this node refuses `entity_ref::erase` of a `cluster_client`. Set it on all nodes.
   bool clients_may_erase = true;
 
@@ -134,7 +121,6 @@ struct cluster_options {
   /// Exceptions from the edition.
   casty::safe_defaults safe_defaults = {};
 };
-#pragma GCC diagnostic pop
 
 /// Returns the options in `[system]` and `[cluster]` of `casty.toml`, together with the whole
 /// configuration.

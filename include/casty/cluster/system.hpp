@@ -30,9 +30,6 @@ namespace casty {
 namespace remote {
 class node_platform;
 }  // namespace remote
-namespace cluster {
-using ground [[deprecated("use casty::remote::node_platform")]] = remote::node_platform;
-}  // namespace cluster
 namespace sharding {
 class shard_runner;
 }  // namespace sharding
@@ -306,7 +303,6 @@ class clustered_actor_system : public actor_system {
   //
   // Returns false if some actors are still running.
   bool terminate_and_flush();
-  [[deprecated("use terminate_and_flush")]] bool wind_down() { return terminate_and_flush(); }
 
  private:
   struct parts;

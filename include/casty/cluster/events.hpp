@@ -1,5 +1,0 @@
-/// @file
-/// Deprecated: include `casty/remote/events.hpp`.
-#pragma once
-
-#include "casty/remote/events.hpp"  // IWYU pragma: export
