@@ -25,9 +25,6 @@ class recording_service_host final : public casty::cluster::service_host {
   [[nodiscard]] casty::cluster::member_id self() const override { return member; }
   [[nodiscard]] bool has_left() const override { return false; }
   [[nodiscard]] std::uint64_t applied_by_all() const override { return applied; }
-  [[nodiscard]] bool all_can_read(const casty::cluster::change& /*wanted*/) const override {
-    return has_levels;
-  }
   void propose(const casty::cluster::change& wanted, result_handler on_result) override {
     proposed.push_back({wanted, std::move(on_result)});
   }
@@ -45,7 +42,6 @@ class recording_service_host final : public casty::cluster::service_host {
   const casty::cluster::cluster_state* agreed = nullptr;
   casty::cluster::member_id member = 0;
   std::uint64_t applied = 0;
-  bool has_levels = true;
   std::vector<open_change> proposed;
   std::map<std::string, std::optional<std::string>> records;
 };

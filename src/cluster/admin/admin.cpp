@@ -168,7 +168,6 @@ std::string admin::status(duration now) const {
   if (is_member) {
     add_projections(noted, *core->state(), journals_);
     add_dormant_types(noted, settings_.unused());
-    add_level_limits(noted, *core->state(), core->records());
     add_clocks(noted, *core->state(), core->records());
   }
   if (transfers_.has_paused_shards()) {
@@ -202,7 +201,6 @@ std::string admin::status(duration now) const {
        {"members", json_array(members)},
        {"missing", describe_missing(now)},
        {"client_count", std::to_string(is_member ? core->state()->get().clients.rows.size() : 0)},
-       {"required_level", std::to_string(is_member ? level_of_state(*core->state()) : 0)},
        {"shards", json_array(is_member ? describe_shards() : std::vector<std::string>())},
        {"notes", json_strings(notes)},
        {"backups", copies_.describe_backups()},

@@ -84,12 +84,11 @@ std::optional<observe::finding> admin::unreadiness(duration now,
                             "The cluster has too few voters yet. If this lasts, check the disks "
                             "and links of the members that do not vote."};
   }
-  // An update from release 0.2 must go on, because replicated types serve only after it.
   const std::vector<spawned_type> types = shards_.spawned_types();
   const auto is_unusable = [this](const spawned_type& each) {
     return (!was_ready_ || has_lasted(each)) && !why_unusable(each).empty();
   };
-  if (!types.empty() && std::ranges::all_of(types, is_unusable) && copies_.can_replicate()) {
+  if (!types.empty() && std::ranges::all_of(types, is_unusable)) {
     return observe::finding{"unusable_type",
                             unusable_text(types.front(), why_unusable(types.front()))};
   }

@@ -5,7 +5,6 @@
 #include <set>
 #include <utility>
 
-#include "cluster/membership/levels.hpp"
 #include "cluster/services/cluster_clock.hpp"
 #include "cluster/state/list_text.hpp"
 
@@ -198,25 +197,6 @@ void add_projections(observe::node_report& report, const cluster_state& state,
       add_projection(report, type, name, owners);
     }
     add_holds(report, type, names, journals.holds_of(type));
-  }
-}
-
-void add_level_limits(observe::node_report& report, const cluster_state& state,
-                      const gossip& records) {
-  std::map<protocol_level, std::string> addresses_by_limit;
-  for (const auto& [id, each] : state.members()) {
-    if (const auto limit = published_level::in_record(records.find(id, level_key)).level_max) {
-      std::string& addresses = addresses_by_limit[*limit];
-      addresses += (addresses.empty() ? "" : ", ") + each.node.address;
-    }
-  }
-  const protocol_level required = level_of_state(state);
-  for (const auto& [limit, addresses] : addresses_by_limit) {
-    std::string text = "level_max is " + std::to_string(limit) + " on " + addresses;
-    text += limit >= required ? ", so features of later levels fail."
-                              : ", but the cluster already requires level " +
-                                    std::to_string(required) + ", and admits no node below it.";
-    report.findings.push_back({"level_max", std::move(text), false});
   }
 }
 

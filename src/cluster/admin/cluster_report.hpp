@@ -39,9 +39,6 @@ void add_dormant_types(observe::node_report& report, const unused_types& unused)
 /// Adds the lag of each projection, and the owners that lack it.
 void add_projections(observe::node_report& report, const cluster_state& state,
                      const node_journals& journals);
-/// Adds a finding for each value of `level_max` among the members.
-void add_level_limits(observe::node_report& report, const cluster_state& state,
-                      const gossip& records);
 /// Adds a finding for each member whose wall clock differs from the others, and their number.
 void add_clocks(observe::node_report& report, const cluster_state& state, const gossip& records);
 

@@ -305,14 +305,8 @@ void copy_admin::add_files(observe::node_report& report) const {
 std::vector<observe::finding> copy_admin::notes() const {
   const cluster_state* const state = host_.state();
   std::vector<observe::finding> found;
-  if (state == nullptr || state->get().copies.empty()) {
+  if (state == nullptr) {
     return found;
-  }
-  if (!copies_.answers().old_members().empty()) {
-    found.push_back({"old_members",
-                     "Some members run release 0.3 of casty. Until they are updated, the loss of "
-                     "one machine may lose replicated data.",
-                     false});
   }
   for (const auto& [name, type] : state->get().copies) {
     for (const auto& [number, history] : histories_of(*state, name, copies_.answers())) {

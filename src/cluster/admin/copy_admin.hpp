@@ -59,8 +59,6 @@ class copy_admin {
   /// The damage and the checks of this node's files.
   void add_files(observe::node_report& report) const;
   [[nodiscard]] std::string unreadiness() const { return copies_.unreadiness(); }
-  /// False during an update from release 0.2.
-  [[nodiscard]] bool can_replicate() const { return host_.all_can_read(open_store{}); }
   [[nodiscard]] const copy_reports& reports() const noexcept { return copies_.reports(); }
 
  private:

@@ -29,7 +29,6 @@ transfer_order transfer_order_in(const observe::query& asked) {
     order.exporting.is_final = asked.has("final");
     order.exporting.skip = numbered_values(asked, "skip");
   } else if (asked.path() == "import" || asked.path() == "paused-import") {
-    // Release 0.5 would ignore a parameter, but refuses an unknown command.
     order.importing.is_paused = asked.path() != "import";
     order.action = transfer_order::verb::import_archive;
     order.importing.skip = numbered_values(asked, "skip");

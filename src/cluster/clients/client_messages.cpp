@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
 
 #include "casty/core/error.hpp"
 #include "casty/wire/codec.hpp"
+#include "cluster/previous/client_messages.hpp"
 
 namespace casty::cluster {
 
@@ -71,7 +73,7 @@ client_poll decode_poll(byte_view bytes) {
   if (bytes.size() <= bytes_max) {
     auto poll = wire::decode<client_poll>(bytes);
     if (poll.label.size() <= cluster_state::name_bytes_max &&
-        poll.known_types.size() + poll.new_types.size() <= types_of_a_client_max + 1) {
+        poll.known_types.size() + poll.new_types.size() <= previous::names_of_a_poll_max) {
       return poll;
     }
   }
@@ -79,8 +81,12 @@ client_poll decode_poll(byte_view bytes) {
 }
 
 client_reply decode_client_reply(byte_view bytes) {
-  return wire::detail::decode_with<client_reply>(bytes, wire::missing_fields::defaulted,
-                                                 wire::detail::origin::peer);
+  auto reply = wire::detail::decode_with<client_reply>(bytes, wire::missing_fields::defaulted,
+                                                       wire::detail::origin::peer);
+  if (auto* const update = std::get_if<client_update>(&reply.content)) {
+    previous::read_hosted_marks(*update);
+  }
+  return reply;
 }
 
 std::uint64_t last_change_of(const cluster_state& state, const std::string& type) {
@@ -95,7 +101,7 @@ client_update update_for(const cluster_state& state, const client_poll& poll, me
   client_update update{.id = id,
                        .cursor = {agreed.index, agreed.epoch_base + agreed.index},
                        .timing = agreed.timing,
-                       .required_level = agreed.required_level,
+                       .required_level = previous::level_for_clients,
                        .leader = agreed.leader};
   if (poll.cursor.index != agreed.index) {
     update.members = agreed.members;
@@ -121,7 +127,6 @@ cluster_state updated(cluster_state::content known, const client_update& update)
   known.index = update.cursor.index;
   known.epoch_base = update.cursor.epoch - update.cursor.index;
   known.timing = update.timing;
-  known.required_level = update.required_level;
   known.leader = update.leader;
   known.clients = {.rows = {{update.id, {}}}, .admitted = 1};
   if (!update.members.empty()) {

@@ -10,7 +10,6 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "cluster/state/cluster_state.hpp"
@@ -18,10 +17,6 @@
 namespace casty::cluster {
 
 inline constexpr std::size_t types_of_a_client_max = 1000;
-/// Among the `new_types` of a poll, this name asks the leader to require the level of callers'
-/// keys. If it cannot, `type_names` has the same text and the obstacle. Release 0.4 sees an unknown
-/// type.
-inline constexpr std::string_view keys_wish = "casty.level/keys";
 
 /// The point up to which a client has the state.
 struct state_cursor {
@@ -60,7 +55,7 @@ struct client_update {
   member_id id = 0;
   state_cursor cursor = {};
   cluster_timing timing = {};
-  std::uint8_t required_level = 0;
+  std::uint8_t required_level = 0;  // see `previous::level_for_clients`
   member_id leader = 0;
   std::map<member_id, member> members = {};  // empty: as before
   std::map<std::string, changed_type> types = {};
@@ -95,7 +90,7 @@ struct client_reply {
 [[nodiscard]] std::vector<std::byte> encode(const client_reply& reply);
 /// @throws  `casty::error` with corrupt, like the next function.
 [[nodiscard]] client_poll decode_poll(byte_view bytes);
-/// The reply of an earlier release lacks the last fields.
+/// A leader of release 0.7 may send `changed_type` without its last field.
 [[nodiscard]] client_reply decode_client_reply(byte_view bytes);
 
 /// The index of the last change of a type's owners or copies.

@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <vector>
 
-#include "cluster/compat/client_update.hpp"
 #include "cluster/services/hosted_types.hpp"
 
 namespace casty::cluster {
@@ -67,8 +66,6 @@ void client_service::serve(const net::node_identity& from, const client_poll& po
   // A store of the agreed log may have gone back to a backup.
   const bool is_of_this_log =
       poll.id == 0 || (poll.cluster_id == agreed.cluster_id && poll.cursor.index <= agreed.index);
-  const bool wishes_keys = agreed.required_level < features::callers_keys.level &&
-                           std::ranges::count(poll.new_types, keys_wish) != 0;
   if (!is_of_this_log || row == agreed.clients.rows.end() || row->second.address != from.address ||
       row->second.session != poll.session) {
     if (poll.id == 0 && !poll.is_leaving) {
@@ -78,8 +75,6 @@ void client_service::serve(const net::node_identity& from, const client_poll& po
     }
   } else if (poll.is_leaving) {
     propose(from, poll, remove_members{{id}});
-  } else if (wishes_keys && host_.all_can_read(require_level{features::callers_keys.level})) {
-    propose(from, poll, require_level{features::callers_keys.level});
   } else if (leases_->renew(now, id, poll.cursor.index)) {
     updated_[id] = from.address;
     client_update update = update_for(*state, poll, id);
@@ -89,23 +84,8 @@ void client_service::serve(const net::node_identity& from, const client_poll& po
     for (const std::string& type : poll.known_types) {
       mark_if_hosted(update, type, poll.cursor);
     }
-    if (wishes_keys) {
-      update.type_names = std::string(keys_wish) + obstacle_to(features::callers_keys);
-    }
     reply(from.address, poll, std::move(update));
   }
-}
-
-// Also empty while the record of a new member has not arrived. Then the client polls again.
-std::string client_service::obstacle_to(feature wanted) const {
-  for (const auto& [id, each] : host_.state()->members()) {
-    const std::string* const record = core_()->records().find(id, level_key);
-    const auto published = published_level::in_record(record);
-    if (record != nullptr && !published.allows(wanted.level)) {
-      return published.obstacle(wanted.level, each.node.address);
-    }
-  }
-  return {};
 }
 
 void client_service::admit(const net::node_identity& from, const client_poll& poll) {
@@ -121,15 +101,9 @@ void client_service::admit(const net::node_identity& from, const client_poll& po
                                  " clients; see casty cluster clients"});
     return;
   }
-  if (host_.all_can_read(admit_client{})) {
-    propose(from, poll,
-            admit_client{
-                {from.address, poll.session, poll.label, node_.source_of(from), from.incarnation}});
-    return;
-  }
-  if (const std::string obstacle = obstacle_to(features::clients); !obstacle.empty()) {
-    reply(from.address, poll, client_refusal{false, "clients need " + obstacle});
-  }
+  propose(from, poll,
+          admit_client{
+              {from.address, poll.session, poll.label, node_.source_of(from), from.incarnation}});
 }
 
 void client_service::propose(const net::node_identity& from, const client_poll& poll,
@@ -148,9 +122,7 @@ void client_service::reply(const std::string& address, const client_poll& poll,
                            decltype(client_reply::content) content) {
   client_reply made{poll.number, poll.sent_at, core_() == nullptr ? 0 : core_()->cluster_id(),
                     std::move(content)};
-  const bool is_older = std::holds_alternative<client_update>(made.content) &&
-                        node_.client_version(address) < compat::hosted_field_version;
-  std::vector<std::byte> bytes = is_older ? compat::encode_for_older_client(made) : encode(made);
+  std::vector<std::byte> bytes = encode(made);
   if (bytes.size() >= net::frame_bytes_max) {
     made.content =
         client_refusal{false, "the types of this client have too many shards for one message"};

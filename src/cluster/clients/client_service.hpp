@@ -44,7 +44,6 @@ class client_service final : public cluster_service {
   void serve(const net::node_identity& from, const client_poll& poll);
   void mark_if_hosted(client_update& update, const std::string& type, state_cursor known);
   void admit(const net::node_identity& from, const client_poll& poll);
-  [[nodiscard]] std::string obstacle_to(feature wanted) const;
   /// Serves the client's newest poll after the change.
   void propose(const net::node_identity& from, const client_poll& poll, const change& wanted);
   void reply(const std::string& address, const client_poll& poll,

@@ -4,8 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "cluster/compat/client_update.hpp"
-#include "cluster/state/features.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "net/transport/tls_refusal.hpp"
 #include "runtime/state/worker.hpp"
@@ -88,10 +86,7 @@ std::set<std::string> client_session::wanted_types() const {
 }
 
 void client_session::send_poll(const std::string& address) {
-  std::set<std::string> wanted = wanted_types();
-  if (on_keys_) {
-    wanted.emplace(keys_wish);
-  }
+  const std::set<std::string> wanted = wanted_types();
   const client_poll poll{.number = ++last_poll_,
                          .sent_at = now().count(),
                          .session = session_,
@@ -133,11 +128,9 @@ void client_session::reached(const std::string& address) {
 
 void client_session::refused(const std::string& address, const net::refusal& refusal) {
   const std::string reason =
-      (refusal.reason == net::refusal_reason::version ? "clients need casty 0.4 on all members: "
-       : refusal.reason == net::refusal_reason::cluster
-           ? "the option name differs from that of the members: "
-           : "") +
-      refusal.detail;
+      refusal.reason == net::refusal_reason::cluster
+          ? "the option name differs from that of the members: " + refusal.detail
+          : refusal.detail;
   search_.note_problem(
       address, reason,
       refusal.reason == net::refusal_reason::too_many_clients ? errc::full : errc::unavailable);
@@ -155,7 +148,7 @@ void client_session::missed(const std::string& address, std::string_view reason)
 }
 
 void client_session::received(const net::node_identity& from, byte_view message) {
-  client_reply reply = compat::reply_from_older_leader(decode_client_reply(message));
+  client_reply reply = decode_client_reply(message);
   if (std::holds_alternative<client_notice>(reply.content)) {
     if (!search_.awaits(from.address)) {  // otherwise the reply will be later than the notice
       poll_after({});
@@ -198,7 +191,6 @@ void client_session::accept(const std::string& leader, const client_reply& reply
     (void)net::parts_of(*addresses.insert(each.node.address).first);
   }
   if (is_first || !update.types.empty() || update.leader != state_.get().leader ||
-      update.required_level != state_.get().required_level ||
       (!update.members.empty() && update.members != state_.members())) {
     cluster_state::content known = state_.get();
     known.cluster_id = reply.cluster_id;
@@ -224,29 +216,11 @@ void client_session::accept(const std::string& leader, const client_reply& reply
   lease_.renewal_confirmed(duration::nanoseconds(reply.sent_at));
   events_.lease_extended(lease_.acts_until());
   review_lease();
-  if (on_keys_ && reply.number >= first_poll_for_keys_) {
-    settle_wish(update);
-  }
   std::vector<open_lookup> answered = take_lookups(is_answered);
   poll_after(lookups_.empty() ? renewal_interval(state_.get().timing) : duration());
   for (open_lookup& each : answered) {
     complete(std::move(each), update.type_names);
   }
-}
-
-void client_session::wish_keys(std::function<void(const std::string&)> on_reply) {
-  on_keys_ = std::move(on_reply);
-  first_poll_for_keys_ = last_poll_ + 1;
-  poll_after({});
-}
-
-void client_session::settle_wish(const client_update& update) {
-  std::string obstacle;
-  if (update.required_level < features::callers_keys.level) {
-    obstacle = update.type_names.starts_with(keys_wish) ? update.type_names.substr(keys_wish.size())
-                                                        : "casty 0.5 on all members";
-  }
-  std::exchange(on_keys_, {})(obstacle);
 }
 
 void client_session::review_lease() {

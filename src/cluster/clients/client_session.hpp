@@ -48,8 +48,6 @@ class client_session final : private remote::cluster_messages {
 
   /// See `remote_types`.
   void find(type_lookup lookup);
-  /// Asks the leader for the level of callers' keys. `on_reply` gets the obstacle, if there is one.
-  void wish_keys(std::function<void(const std::string& obstacle)> on_reply);
   /// Ends the session, and begins no other.
   void leave();
   [[nodiscard]] bool is_leaving() const noexcept { return is_leaving_; }
@@ -83,7 +81,6 @@ class client_session final : private remote::cluster_messages {
   void follow(const std::string& from, const std::string& to);
   void accept(const std::string& leader, const client_reply& reply, client_update update);
   void review_lease();
-  void settle_wish(const client_update& update);
   void end(const std::string& reason);
   [[nodiscard]] std::vector<open_lookup> take_lookups(
       const std::function<bool(const open_lookup&)>& is_chosen);
@@ -99,8 +96,6 @@ class client_session final : private remote::cluster_messages {
   std::set<std::string> types_;
   std::vector<open_lookup> lookups_;
   std::uint64_t last_poll_ = 0;
-  std::function<void(const std::string&)> on_keys_;  // while there is a wish
-  std::uint64_t first_poll_for_keys_ = 0;
   std::uint64_t settled_poll_ = 0;  // replies up to this number are outdated
   std::uint64_t session_ = 1;
   bool is_leaving_ = false;

@@ -63,12 +63,6 @@ std::uint64_t attached_services::applied_by_all() const {
   return self() == 0 ? 0 : driver_.core()->applied_by_all();
 }
 
-bool attached_services::all_can_read(const change& wanted) const {
-  const membership* const core = driver_.core();
-  return core != nullptr && core->state() != nullptr &&
-         members_below(level_of_change(wanted), *core->state(), core->records()).empty();
-}
-
 void attached_services::call_roll(result_handler on_result) {
   if (self() != 0) {
     open_changes_.emplace(++last_token_, std::move(on_result));

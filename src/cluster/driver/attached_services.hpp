@@ -50,7 +50,6 @@ class attached_services final : public service_host {
   [[nodiscard]] member_id self() const override;
   [[nodiscard]] bool has_left() const override { return driver_.has_left(); }
   [[nodiscard]] std::uint64_t applied_by_all() const override;
-  [[nodiscard]] bool all_can_read(const change& wanted) const override;
   void propose(const change& wanted, result_handler on_result) override;
   void write_record(const std::string& key, std::optional<std::string> value) override {
     driver_.write_record(key, std::move(value));

@@ -76,8 +76,7 @@ void membership_driver::begin(const opened_log& opened) {
                                .failures = failures_,
                                .gossip = settings_.gossip,
                                .is_local = settings_.is_local,
-                               .has_store = has_store(),
-                               .level_max = settings_.level_max};
+                               .has_store = has_store()};
   settings.self.log_id = opened.id;
   CASTY_CHECK(!core_ || has_ended_, "a node has one incarnation at a time");
   ++next_incarnation_;
@@ -190,9 +189,6 @@ void membership_driver::handle(membership_output& output) {
   for (const std::string& reason : output.refused_records) {
     host_.record_refused(reason);
   }
-  for (const missing_level& each : output.missing_levels) {
-    host_.level_missing(each);
-  }
   for (const clock_message& each : output.clock_messages) {
     host_.clock_message_received(each);
   }
@@ -259,8 +255,7 @@ void membership_driver::relay() {
   relay_timer_.reset();
   const member* const leader =
       core_->self() == 0 ? nullptr : core_->state()->find_log(log_status_.leader);
-  if (leader == nullptr || engine_->has_stored_term() ||
-      level_of_member(core_->records(), leader->id) < features::relayed_commands.level) {
+  if (leader == nullptr || engine_->has_stored_term()) {
     return;
   }
   for (const auto& [request, command] : std::exchange(unrelayed_, {})) {

@@ -33,9 +33,8 @@ struct membership_driver_settings {
   leader_duties duties = {};
   formation_settings first = {};
   gossip_pace gossip = {};
-  bool is_local = false;                         // see `formation`
-  consensus::log_store* store = nullptr;         // outlives the driver; null: the embedded Raft
-  std::optional<protocol_level> level_max = {};  // see `cluster_options`
+  bool is_local = false;                  // see `formation`
+  consensus::log_store* store = nullptr;  // outlives the driver; null: the embedded Raft
 };
 
 /// @thread  The event loop.

@@ -52,8 +52,6 @@ class membership_host {
   /// The agreed log cannot store a command or a snapshot.
   virtual void too_large(const char* /*content*/, std::size_t /*bytes*/,
                          std::size_t /*bytes_max*/) {}
-  /// A change waits for members of an earlier release.
-  virtual void level_missing(const missing_level& /*missing*/) {}
   /// `membership_driver::disk_failure` may have changed, outside of a write.
   virtual void disk_changed() {}
   /// Requests to the store fail for this reason. Empty: they succeed again.

@@ -18,6 +18,11 @@
 
 namespace casty::cluster {
 
+/// The first record of each member. All records of a member arrive together, so this one shows that
+/// a missing record does not exist. Its key and its value are constants of the node protocol.
+inline constexpr const char* presence_key = "casty\nlevel";
+inline constexpr const char* presence_value = "10";
+
 struct gossip_digest {
   std::uint64_t hash = 0;  // of all versions
 };

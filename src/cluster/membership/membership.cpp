@@ -40,7 +40,7 @@ bool is_for_members_only(const message_content& content) noexcept {
 membership::membership(membership_settings settings, duration now)
     : settings_(std::move(settings)), now_(now), deadline_(now) {
   quorum_.node_met(identity(settings_.self));  // which may have replaced a voter
-  gossip_.write(level_key, published_level{settings_.level, settings_.level_max}.record());
+  gossip_.write(presence_key, presence_value);
   if (settings_.stored_cluster_id != 0) {
     cluster_id_ = settings_.stored_cluster_id;
     started_at_ = now;
@@ -149,7 +149,7 @@ void membership::handle(const membership_message& event) {
     return;
   }
   handle(incarnation_met{event.from});
-  if (exchange_level(event)) {
+  if (receive_without_writer(event)) {
     return;
   }
   const member* const sender = find(event.from);
@@ -216,11 +216,7 @@ cluster_state& membership::agreed_state() {
 void membership::handle(const committed& event) {
   const command agreed = decode_command(event.command);
   command_result result = agreed_state().apply(event.index, agreed);
-  // An earlier release that joins later cannot read a newer change, but the state after it.
-  const auto is_newer = [this](const change& each) {
-    return level_of_change(each) > level_of_state(*state_);
-  };
-  unsaved_commands_ += std::ranges::any_of(agreed.changes, is_newer) ? commands_a_snapshot : 1;
+  ++unsaved_commands_;
   unsaved_bytes_ += event.command.size();
   if (state_->find(event.index) != nullptr || std::ranges::any_of(result.events, is_departure)) {
     update_members();
@@ -271,8 +267,6 @@ void membership::handle(const proposal_failed& event) {
 void membership::handle(const change_requested& event) {
   if (self_ == 0) {
     output_.changes.push_back({event.token, change_result::none});
-  } else if (!may_propose(event.content)) {
-    waiting_changes_.push_back(event);
   } else {
     tokens_[commands_.add({event.content}, std::nullopt)] = event.token;
   }
@@ -349,15 +343,6 @@ const member* membership::find(const node_incarnation& node) const {
   const member* const known =
       found == ids_by_address_.end() ? nullptr : state_->find(found->second);
   return known != nullptr && known->node.incarnation == node.incarnation ? known : nullptr;
-}
-
-bool membership::may_propose(const change& proposed) {
-  const protocol_level needed = settings_.level_of(proposed);
-  const std::vector<std::string> lacking = members_below(needed, *state_, gossip_);
-  if (std::exchange(reported_levels_[needed], lacking) != lacking && !lacking.empty()) {
-    output_.missing_levels.push_back({needed, lacking});
-  }
-  return lacking.empty();
 }
 
 void membership::begin_as_member(const member& own) {
@@ -453,9 +438,6 @@ void membership::finish_step() {
     return;
   }
   output_.records = gossip_.take_changes();
-  for (const change_requested& each : std::exchange(waiting_changes_, {})) {
-    handle(each);
-  }
   for (proposal& each : commands_.take_due(now_)) {
     output_.proposals.push_back(std::move(each));
   }

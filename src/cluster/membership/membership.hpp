@@ -15,6 +15,7 @@
 #include <algorithm>
 #include <concepts>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -28,7 +29,6 @@
 #include "cluster/membership/gossip.hpp"
 #include "cluster/membership/leader_decisions.hpp"
 #include "cluster/membership/leader_duty.hpp"
-#include "cluster/membership/levels.hpp"
 #include "cluster/membership/member_lease.hpp"
 #include "cluster/membership/member_watch.hpp"
 #include "cluster/membership/membership_messages.hpp"
@@ -54,10 +54,6 @@ struct membership_settings {
   gossip_pace gossip = {};
   bool is_local = false;   // see `formation`
   bool has_store = false;  // which keeps the agreed log, and alone decides about the cluster
-  std::optional<protocol_level> level_max = {};  // see `cluster_options`
-  // Tests replace these two, to act as a later release.
-  protocol_level level = current_level;
-  protocol_level (*level_of)(const change&) = level_of_change;
 };
 
 // Events.
@@ -109,8 +105,7 @@ struct proposal_failed {
   bool may_appear;
   bool is_too_large = false;  // final
 };
-/// Proposes a change for a user of this node, such as `arrive`. The change waits until all members
-/// have its level, and later changes of a lower level pass it.
+/// Proposes a change for a user of this node, such as `arrive`.
 struct change_requested {
   std::uint64_t token;  // comes back with the result
   change content;
@@ -128,8 +123,7 @@ struct leave_delayed {
 struct removal_requested {
   member_id member;
 };
-/// From or to `cluster_clock`. It travels as a gossip record without a writer, which earlier
-/// releases ignore.
+/// From or to `cluster_clock`. It travels as a gossip record without a writer.
 struct clock_message {
   std::string address;  // of the other node
   std::string text;
@@ -192,8 +186,6 @@ struct membership_output {
   std::vector<local_event> lease_events = {};
   std::vector<change_ended> changes = {};
   std::vector<service_message> service_messages = {};  // from the duties of the leader
-  // Reported again only when other members lack the level.
-  std::vector<missing_level> missing_levels = {};
   // Gossip records of other members that have changed or ended.
   std::vector<std::pair<member_id, std::string>> records = {};
   std::vector<std::string> refused_records = {};  // of this node: the reasons
@@ -262,13 +254,6 @@ class membership {
   [[nodiscard]] std::vector<cluster_event> state_as_events() const;
 
  private:
-  // A node that the leader has asked for its level.
-  struct applicant {
-    std::uint64_t incarnation = 0;
-    protocol_level level = first_level;
-    unsigned refusals = 0;
-  };
-
   // The agreed log, see membership.cpp.
   void handle(const tick& /*event*/) {}
   void handle(const membership_message& event);
@@ -294,7 +279,6 @@ class membership {
   void index_members();
   [[nodiscard]] const member* find(const node_incarnation& node) const;
   void begin_as_member(const member& own);
-  [[nodiscard]] bool may_propose(const change& proposed);
   void settle(std::uint64_t part, change_result result);
   void save_state();
   void end(end_reason reason, std::optional<duration> restart_after, std::string detail = {});
@@ -318,9 +302,7 @@ class membership {
   void receive(const node_incarnation& from, const join_request& received);
   void receive(const node_incarnation& from, const join_check& received);
   void receive(const node_incarnation& from, const join_reply& received);
-  [[nodiscard]] bool exchange_level(const membership_message& event);
-  [[nodiscard]] bool may_admit(const node_incarnation& node);
-  [[nodiscard]] applicant& applicant_of(const node_incarnation& node);
+  [[nodiscard]] bool receive_without_writer(const membership_message& event);
   [[nodiscard]] heartbeat make_heartbeat() const;
   [[nodiscard]] introduction introduce() const;
   [[nodiscard]] introduction introduce_members() const;
@@ -385,10 +367,6 @@ class membership {
   member_id self_ = 0;
   open_commands commands_;
   std::map<std::uint64_t, std::uint64_t> tokens_;  // of users' changes, by request
-  // Users' changes whose level a member lacks. They get their request numbers later, because an
-  // open request would block the commands that replace that member.
-  std::vector<change_requested> waiting_changes_;
-  std::map<protocol_level, std::vector<std::string>> reported_levels_;
   std::optional<member_watch> watch_;
   std::optional<member_lease> lease_;
   duration confirmed_at_ = {};          // the last renewal
@@ -416,7 +394,6 @@ class membership {
   std::uint64_t decision_ = 0;                       // the request that is open
   std::vector<std::uint64_t> duty_requests_;         // the open request of each duty; 0: none
   std::map<std::string, std::uint64_t> admissions_;  // open requests, by address
-  std::map<std::string, applicant> applicants_;      // by address
 };
 
 }  // namespace casty::cluster

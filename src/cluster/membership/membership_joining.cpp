@@ -20,9 +20,6 @@ constexpr duration founder_interval = duration::milliseconds(250);
 constexpr duration seek_interval = duration::milliseconds(10);  // see `seeks_founders`
 constexpr duration forget_interval = duration::seconds(60);
 constexpr const char* clock_key = "casty\nclock";
-constexpr std::size_t applicants_max = 1000;
-// The record with the level of a node may be lost, so the first refusals are not reported.
-constexpr unsigned reported_refusal = 3;
 
 // Finds the cluster that has the newer incarnation of a common founder: 1 for the first, -1 for the
 // second, 0 if there is no such founder.
@@ -326,9 +323,6 @@ void membership::receive(const node_incarnation& from, const join_request& recei
   if (acts()) {
     // The check opens a connection. So a node can only name its own address, unless it is a member.
     if (from == received.node || find(from) != nullptr) {
-      if (level_of_state(*state_) > first_level) {
-        send(received.node.address, gossip_versions{}, received.node.incarnation);
-      }
       send(received.node.address, join_check{cluster_id_}, received.node.incarnation);
     }
   } else if (from == received.node) {  // forwarded once
@@ -347,19 +341,19 @@ void membership::receive(const node_incarnation& from, const join_check& receive
 void membership::receive(const node_incarnation& from, const join_reply& received) {
   const std::string& address = received.node.address;
   if (acts() && received.cluster_id == cluster_id_ && from == identity(received.node) &&
-      !admissions_.contains(address) && find(from) == nullptr && may_admit(from)) {
+      !admissions_.contains(address) && find(from) == nullptr) {
     admissions_[address] = commands_.add({admit{received.node}}, log_.term);
   }
 }
 
-// If the state needs a level, the leader asks a node for its level before it admits the node. Both
-// use messages of gossip, which earlier releases ignore outside the membership. The record has the
-// writer 0. Returns false for all other messages.
-bool membership::exchange_level(const membership_message& event) {
+// Records with the writer 0 pass between two nodes, which need not be members. Returns false for
+// all other messages.
+bool membership::receive_without_writer(const membership_message& event) {
+  // A leader of release 0.7 asks for this record before it admits a node.
   const auto* const asked = std::get_if<gossip_versions>(&event.content);
   if (asked != nullptr && asked->versions.empty() && self_ == 0) {
-    const gossip_record own{.value = std::to_string(settings_.level)};
-    send(event.from.address, gossip_records{.records = {{level_key, own}}}, event.from.incarnation);
+    send(event.from.address, gossip_records{.records = {{presence_key, {.value = presence_value}}}},
+         event.from.incarnation);
     return true;
   }
   const auto* const told = std::get_if<gossip_records>(&event.content);
@@ -369,38 +363,11 @@ bool membership::exchange_level(const membership_message& event) {
   if (const auto clock = told->records.find(clock_key); clock != told->records.end()) {
     output_.clock_messages.push_back({event.from.address, clock->second.value.value_or("")});
   }
-  const auto record = told->records.find(level_key);
-  if (acts() && record != told->records.end() && record->second.value) {
-    applicant_of(event.from).level = level_in_record(&*record->second.value);
-  }
   return true;
 }
 
 void membership::handle(const clock_message& event) {
   send(event.address, gossip_records{.records = {{clock_key, {.value = event.text}}}});
-}
-
-bool membership::may_admit(const node_incarnation& node) {
-  const protocol_level needed = level_of_state(*state_);
-  if (needed == first_level || node == identity(settings_.self)) {
-    return true;
-  }
-  applicant& known = applicant_of(node);
-  if (known.level < needed && ++known.refusals == reported_refusal) {
-    output_.missing_levels.push_back({needed, {node.address}, true});
-  }
-  return known.level >= needed;
-}
-
-membership::applicant& membership::applicant_of(const node_incarnation& node) {
-  if (applicants_.size() >= applicants_max && !applicants_.contains(node.address)) {
-    applicants_.clear();
-  }
-  applicant& known = applicants_[node.address];
-  if (known.incarnation != node.incarnation) {
-    known = {.incarnation = node.incarnation};
-  }
-  return known;
 }
 
 }  // namespace casty::cluster

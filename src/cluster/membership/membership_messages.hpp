@@ -32,7 +32,7 @@ struct heartbeat {
 /// The reply of a node without a cluster.
 struct newcomer {};
 /// The reply of a member of another cluster. With the same id, `founders` has the members instead:
-/// see `split_watch`. Releases up to 0.4 ignore that form.
+/// see `split_watch`.
 struct introduction {
   std::uint64_t cluster_id = 0;
   std::vector<node_incarnation> founders = {};

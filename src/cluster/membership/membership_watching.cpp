@@ -36,7 +36,7 @@ void membership::watch() {
   });
 }
 
-// Members of all releases reply to a probe. This one has no watcher, and carries the token.
+// A roll call is a probe that has no watcher, and carries the token.
 void membership::handle(const roll_call_requested& event) {
   roll_calls_.begin(event.token, self_, now_ + state_->get().timing.election_timeout * 2);
   for (const member_id each : member_ids_) {
@@ -119,7 +119,6 @@ void membership::lead() {
     }
     duty_requests_.assign(settings_.duties.size(), 0);
     admissions_.clear();
-    applicants_.clear();
     lead_at_ = now_;
     if (lease_) {
       lease_->renew_at_once();
@@ -130,11 +129,8 @@ void membership::lead() {
   }
   lead_at_ = now_ + timing.voter_heartbeat / 5;
   std::vector<change> changes = decisions_->decide(now_, *state_, log_.voters);
-  std::erase_if(changes, [this](const change& each) { return !may_propose(each); });
   if (!changes.empty()) {
     decision_ = commands_.add(std::move(changes), log_.term);
-  } else if (decision_ == 0) {
-    decisions_->settle();  // it decides again, also about changes that were not proposed
   }
   perform_duties();
 }
@@ -153,7 +149,6 @@ void membership::perform_duties() {
     if (duty_requests_[at] == 0) {
       std::vector<change> decided = duty.decide(
           now_, *state_, [this](member_id id) { return decisions_->has_lease_ended(now_, id); });
-      std::erase_if(decided, [this](const change& each) { return !may_propose(each); });
       if (!decided.empty()) {
         duty_requests_[at] = commands_.add(std::move(decided), log_.term);
       }

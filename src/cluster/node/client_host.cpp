@@ -70,13 +70,6 @@ void client_host::leave() {
 // The state of a client lists it as the user of its types already. The services only need to see it
 // again.
 void client_host::propose(const change& wanted, result_handler on_result) {
-  if (std::holds_alternative<require_level>(wanted)) {  // only keys need a level after admission
-    session_.wish_keys([this, on_result = std::move(on_result)](const std::string& obstacle) {
-      shards_.note_obstacle(obstacle);
-      on_result(change_result::none);
-    });
-    return;
-  }
   CASTY_CHECK(std::holds_alternative<use_shards>(wanted) && !std::get<use_shards>(wanted).is_host,
               "a client owns no shards, and does not change the cluster");
   transport_.post([this, session = self(), on_result = std::move(on_result)] {

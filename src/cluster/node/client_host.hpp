@@ -46,7 +46,6 @@ class client_host final : private service_host,
   [[nodiscard]] bool is_client() const noexcept override { return true; }
   [[nodiscard]] bool has_left() const override { return session_.is_leaving(); }
   [[nodiscard]] std::uint64_t applied_by_all() const override { return 0; }
-  [[nodiscard]] bool all_can_read(const change& /*wanted*/) const override { return true; }
   void propose(const change& wanted, result_handler on_result) override;
   void write_record(const std::string& /*key*/, std::optional<std::string> /*value*/) override {}
   void call_roll(result_handler on_result) override { on_result(change_result::none); }

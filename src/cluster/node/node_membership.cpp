@@ -374,20 +374,6 @@ void node_membership::too_large(const char* content, std::size_t bytes, std::siz
   }
 }
 
-void node_membership::level_missing(const missing_level& missing) {
-  const std::string addresses = list_text(missing.addresses);
-  if (missing.is_admission) {
-    system_.log().warning(
-        "a node is not admitted, because the cluster uses a feature of a later release of casty, "
-        "such as replicated types or lifetimes in distributed data; update the node",
-        {{"address", addresses}, {"level", std::uint64_t{missing.needed}}});
-    return;
-  }
-  system_.log().warning(
-      "a feature waits until these members run a later release of casty, without a lower level_max",
-      {{"members", addresses}, {"level", std::uint64_t{missing.needed}}});
-}
-
 // The reason may change with each attempt, for example between the endpoints of etcd.
 void node_membership::store_changed(const std::string& failure) {
   shards_.store_changed(failure);

@@ -112,7 +112,6 @@ class node_membership final : private membership_host, private remote::cluster_m
   }
   void record_refused(const std::string& reason) override;
   void too_large(const char* content, std::size_t bytes, std::size_t bytes_max) override;
-  void level_missing(const missing_level& missing) override;
   void disk_changed() override;
   void store_changed(const std::string& failure) override;
   void clock_message_received(const clock_message& message) override { clock_.receive(message); }

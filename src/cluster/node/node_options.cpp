@@ -6,7 +6,6 @@
 #include <string>
 
 #include "casty/config/settings.hpp"
-#include "cluster/membership/levels.hpp"
 #include "cluster/node/store_options.hpp"
 #include "cluster/services/node_hosting.hpp"
 #include "cluster/state/cluster_state.hpp"
@@ -65,12 +64,6 @@ void check_client_access(const cluster_options& options) {
                 std::to_string(secret_bytes_min) + " random ones");
 }
 
-void check_level_max(std::uint32_t level) {
-  reject_if(level < lowest_level_max || level > current_level,
-            "level_max is " + std::to_string(level) + "; it must be from " +
-                std::to_string(lowest_level_max) + " to " + std::to_string(current_level));
-}
-
 bool ignores_credentials(const client_options& options, const cluster_settings& given) {
   const bool has_tls = given.tls.ca && given.tls.certificate && given.tls.key;
   const bool has_secret = !given.client_secret.value_or("").empty() || given.client_secret_file;
@@ -117,7 +110,6 @@ void check_options(const cluster_options& options) {
     (void)kind_of_storage(options.storage);
   }
   check_client_access(options);
-  check_level_max(options.level_max.value_or(current_level));
   check_config(options);
 }
 
@@ -199,7 +191,6 @@ cluster_options options_with_client_secret(const shared_configuration& from) {
       configured_secret("client_secret", section.client_secret, section.client_secret_file);
   made.clients_max = section.clients_max;
   made.clients_may_erase = section.clients_may_erase;
-  made.level_max = section.level_max;
   made.storage = section.storage.value_or("");
   return made;
 }

@@ -100,19 +100,10 @@ cluster::membership_driver_settings membership_of(const cluster_options& options
                     .required_quorum = options.required_quorum},
           .gossip = configured.gossip,
           .is_local = net::is_loopback(net::parts_of(self.address).host),
-          .store = cluster::has_store(options) ? platform.log_store() : nullptr,
-          .level_max = options.level_max};
+          .store = cluster::has_store(options) ? platform.log_store() : nullptr};
 }
 
 }  // namespace
-
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
-static duration unreachable_timeout_in(const cluster_options& options) {
-  return options.unreachable_max != cluster_options().unreachable_max ? options.unreachable_max
-                                                                      : options.unreachable_timeout;
-}
-#pragma GCC diagnostic pop
 
 struct clustered_actor_system::parts {
   parts(actor_system& system, const cluster_options& options,
@@ -129,7 +120,7 @@ struct clustered_actor_system::parts {
                               options.client_secret,
                               options.previous_client_secret},
               .endpoint = endpoint_options_for(platform->descriptors_max()),
-              .unreachable_timeout = unreachable_timeout_in(options),
+              .unreachable_timeout = options.unreachable_timeout,
               .clients_may_erase = options.clients_may_erase}) {
     node.facade = ::new (facade) clustered_actor_system(detail::services_of(system), this);
     node.listen(platform->listens_at());
@@ -147,7 +138,6 @@ struct clustered_actor_system::parts {
     membership->services().hosting.await_cluster = [this] { await_cluster(); };
     enlist(detail::services_of(system)->measures.sources, membership->services().hosting.findings);
     membership->services().transfers.awaits_import = options.awaits_import;
-    membership->services().shards.set_level_max(options.level_max);
     membership->clients().set_limit(options.clients_max);
     has_cluster = cluster::is_member(options);
     if (detail::services_of(system)->owned_platform != nullptr) {

@@ -59,7 +59,6 @@ void warn_of_ignored_keys(const logger& log, const cluster_options& options, boo
   check("clients_may_erase", !file.clients_may_erase, &code::clients_may_erase);
   check("roles", !file.roles.empty(), &code::roles);
   check("version", file.version.has_value(), &code::version);
-  check("level_max", file.level_max.has_value(), &code::level_max);
   check("required_quorum", file.required_quorum != 0 && file.seed_nodes != options.seed_nodes,
         &code::required_quorum);
   check("data_dir", file.data_dir.has_value(), &code::data_dir);

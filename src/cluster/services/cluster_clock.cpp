@@ -18,7 +18,6 @@ struct clock_exchange {
 
 namespace {
 
-constexpr protocol_level clock_level = 8;
 constexpr duration clock_round_interval = duration::seconds(5);
 constexpr duration clock_round_time = duration::seconds(2);  // later replies are too imprecise
 constexpr duration clock_tick = duration::seconds(1);
@@ -60,22 +59,8 @@ void cluster_clock::state_changed(const cluster_state& /*state*/, member_id /*se
   choose_peers();
 }
 
-void cluster_clock::record_changed(member_id writer, const std::string& key,
-                                   const std::string* value) {
-  if (key != level_key) {
-    return;
-  }
-  if (value != nullptr && level_in_record(value) < clock_level) {
-    old_members_.insert(writer);
-    choose_peers();
-  } else {
-    old_members_.erase(writer);
-  }
-}
-
 void cluster_clock::member_ended(const member_ending& /*ending*/) {
   waiting_.clear();
-  old_members_.clear();
   peers_.clear();
   timer_.reset();
   is_round_open_ = false;
@@ -87,14 +72,9 @@ void cluster_clock::choose_peers() {
   if (state == nullptr) {
     return;
   }
-  std::vector<member_id> ids;
-  for (const auto& [id, each] : state->members()) {
-    if (!old_members_.contains(id)) {
-      ids.push_back(id);
-    }
-  }
-  std::vector<std::string> peers = transformed(
-      watchers_of(host_.self(), ids), [&](member_id id) { return state->find(id)->node.address; });
+  std::vector<std::string> peers =
+      transformed(watchers_of(host_.self(), state->member_ids()),
+                  [&](member_id id) { return state->find(id)->node.address; });
   const bool is_due = timer_ == nullptr || (peers != peers_ && (!offset_ || peers.empty()));
   peers_ = std::move(peers);
   if (is_due) {

@@ -10,7 +10,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -48,7 +47,6 @@ class cluster_clock final : public cluster_service {
 
   // cluster_service
   void state_changed(const cluster_state& state, member_id self) override;
-  void record_changed(member_id writer, const std::string& key, const std::string* value) override;
   void member_ended(const member_ending& ending) override;
 
  private:
@@ -82,7 +80,6 @@ class cluster_clock final : public cluster_service {
   std::vector<std::function<void()>> waiting_;
 
   // Of an incarnation.
-  std::set<member_id> old_members_;  // they do not reply
   std::vector<std::string> peers_;
   std::unique_ptr<net::operation> timer_;
 

@@ -50,7 +50,6 @@ struct copy_view {
   // The rest is not agreed. It comes from gossip, and may be older or newer than the other fields.
 
   std::map<member_id, std::shared_ptr<const store_record>> records = {};
-  std::vector<member_id> old_members = {};  // of release 0.3, which have no records
   std::vector<awaited_node> awaited = {};
   std::vector<std::string> members = {};  // their addresses
   std::vector<operator_order> orders = {};

@@ -8,7 +8,6 @@
 #include <string_view>
 #include <utility>
 
-#include "cluster/compat/forget_clause.hpp"
 #include "cluster/services/record_text.hpp"
 #include "cluster/state/shard_ranges.hpp"
 #include "core/containers.hpp"
@@ -94,7 +93,6 @@ shard_report report_in(const copy_reports::publication& whole, std::uint32_t sha
     if (const forget_advice* const advice = find_value(whole.advice, shard)) {
       report.advice = *advice;
     }
-    compat::take_forget_clause(report);
     return report;
   }
   return {.shard = shard,

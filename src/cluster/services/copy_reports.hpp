@@ -55,7 +55,7 @@ class copy_reports {
     link_problems_ = std::move(problems);
   }
 
-  /// The fields of a `shard_report` that all releases read.
+  /// A `shard_report` without its advice, which is in the second value of the gossip record.
   struct shard_details {
     std::uint32_t shard = 0;
     std::string waits_for = {};
@@ -64,7 +64,7 @@ class copy_reports {
 
     friend bool operator==(const shard_details&, const shard_details&) = default;
   };
-  /// The first value of a gossip record. Earlier releases ignore the values behind it.
+  /// The first value of a gossip record.
   struct record {
     std::uint64_t lost_at = 0;  // the last recovery of the type that the writer has seen
     std::string store_problem = {};

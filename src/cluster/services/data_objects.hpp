@@ -60,7 +60,7 @@ class data_object {
   virtual ~data_object() = default;
   /// Calls `done` with the structures in JSON, from any thread. A node that terminates may drop it.
   virtual void describe(std::function<void(std::string)> done) = 0;
-  /// Calls `done` like `describe`. Shards on a node of release 0.4 stay as they are.
+  /// Calls `done` like `describe`.
   virtual void order(data_order given, std::function<void(const journal_status&)> done) = 0;
   /// For an import. Equal shards give an equal result.
   ///

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "cluster/membership/levels.hpp"
+#include "cluster/membership/gossip.hpp"
 #include "cluster/services/record_text.hpp"
 #include "cluster/services/store_record_text.hpp"
 
@@ -20,8 +20,6 @@ constexpr std::string_view store_key_prefix = "store\n";  // the type follows
 constexpr const char* refusal_reason = "has unreplicated events of the type, which need an import";
 // Nodes that start together spawn their types within this time.
 constexpr duration spawn_time = duration::seconds(2);
-// The time that release 0.3 gives a member for opening its store.
-constexpr duration old_opening_time = duration::seconds(10);
 // An order about a history, or a running member, must not apply to a much later fork or failure.
 constexpr duration order_lifetime = duration::seconds(30);
 
@@ -75,7 +73,7 @@ void member_answers::publish_own() {
 // The founders are the first members.
 void member_answers::enter(const cluster_state& state) {
   known_member& own = members_[host_.self()];
-  own.level = current_level;
+  own.has_records = true;
   own.stores = own_stores_;
   const std::string kept = host_.kept_debts();
   own_.debts.merge(record_value<std::map<std::string, debt>>(&kept));
@@ -120,12 +118,8 @@ void member_answers::update() {
   publish_own();
 }
 
-// Programs of release 0.3 never say that they have started. An orderly end, or a long life, stands
-// for that.
+// Without `waits_for_started`, an orderly end or a long life stands for a call of `started`.
 void member_answers::note_removal(const cluster_state& state, const known_member& removed) {
-  if (removed.level != 0 && removed.level < features::member_answers.level) {
-    return;
-  }
   const bool is_presumed_started =
       started_after_ && (removed.seen.status == member_status::leaving ||
                          transport_.now() - removed.reachable_since >= *started_after_);
@@ -134,7 +128,7 @@ void member_answers::note_removal(const cluster_state& state, const known_member
   debt owed = removed.owed.value_or(debt{.owes_files = false, .owes_memory = false});
   owed.roles = removed.seen.node.roles;
   owed.owes_files = owed.owes_files && !has_shown_files;
-  owed.owes_memory = owed.owes_memory && removed.level == 0;
+  owed.owes_memory = owed.owes_memory && !removed.has_records;
   for (const auto& [name, type] : state.get().copies) {
     if (!has_shown_files && std::ranges::any_of(type.stores, &store_row::is_durable)) {
       owed.by_type.try_emplace(name, true);
@@ -168,15 +162,15 @@ void member_answers::settle(const cluster_state& state) {
 bool member_answers::record_changed(member_id writer, const std::string& key,
                                     const std::string* value) {
   const bool is_of_store = key.starts_with(store_key_prefix);
-  if (value == nullptr || (!is_of_store && key != level_key && key != answers_key)) {
+  if (value == nullptr || (!is_of_store && key != presence_key && key != answers_key)) {
     return false;
   }
   known_member& known = members_[writer];
   if (is_of_store) {
     known.stores[key.substr(store_key_prefix.size())] =
         std::make_shared<const store_record>(store_record_value(value));
-  } else if (key == level_key) {
-    known.level = level_in_record(value);
+  } else if (key == presence_key) {
+    known.has_records = true;
   } else {
     known.said = record_value<record>(value);
     if (!std::exchange(known.has_passed_debts, true)) {
@@ -194,7 +188,7 @@ void member_answers::member_ended() {
   publish_own();
 }
 
-// All records of a member arrive together. So if its level is known, a missing record is an answer.
+// All records of a member arrive together. So after the first one, a missing one is an answer.
 std::optional<awaited_node> member_answers::wait_for(const known_member& asked_member,
                                                      const question& asked) const {
   const member& seen = asked_member.seen;
@@ -207,14 +201,8 @@ std::optional<awaited_node> member_answers::wait_for(const known_member& asked_m
   const auto wait_if = [&](bool waits, const char* reason) {
     return waits ? std::optional(awaited_node{address, reason}) : std::nullopt;
   };
-  if (asked_member.level == 0) {
+  if (!asked_member.has_records) {
     return wait_if(true, "has not answered yet");
-  }
-  if (asked_member.level < features::member_answers.level) {
-    const bool is_early = uses_type(host_.state()->get().shards, asked.type, seen.id)
-                              ? silence < old_opening_time
-                              : asked.is_durable && silence < spawn_time;
-    return wait_if(agreed == nullptr && is_early, "has not opened its store");
   }
   const auto found = asked_member.stores.find(asked.type);
   const store_record* const store =
@@ -307,16 +295,6 @@ store_records member_answers::stores_of(const std::string& type) const {
     }
   }
   return records;
-}
-
-std::vector<member_id> member_answers::old_members() const {
-  std::vector<member_id> ids;
-  for (const auto& [id, known] : members_) {
-    if (known.level != 0 && known.level < features::member_answers.level) {
-      ids.push_back(id);
-    }
-  }
-  return ids;
 }
 
 // The id of a member is the index of its admission.

@@ -81,8 +81,6 @@ class member_answers {
   [[nodiscard]] bool may_bring_file(const std::string& type, const std::string& address) const;
   /// Also of this member.
   [[nodiscard]] store_records stores_of(const std::string& type) const;
-  /// The members of release 0.3, which give no answers.
-  [[nodiscard]] std::vector<member_id> old_members() const;
   /// The orders of all members that still apply.
   [[nodiscard]] std::vector<operator_order> orders() const;
   [[nodiscard]] bool has_debt(const std::string& address) const {
@@ -94,7 +92,7 @@ class member_answers {
     member seen = {};  // its id is 0 until the state has shown it
     duration reachable_since = {};
     std::optional<debt> owed = {};  // by its address, when it became a member
-    unsigned level = 0;             // 0: none of its records has arrived
+    bool has_records = false;       // they have arrived
     record said = {};
     bool has_passed_debts = false;
     std::map<std::string, std::shared_ptr<const store_record>> stores = {};

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "cluster/membership/levels.hpp"
 #include "cluster/services/record_text.hpp"
 #include "cluster/state/copy_placement.hpp"
 
@@ -10,8 +9,6 @@ namespace casty::cluster {
 
 namespace {
 
-// The levels of the members of a new cluster arrive within this time.
-constexpr duration level_arrival_time = duration::seconds(5);
 // While answers depend on the time, or on files that this process opens.
 constexpr duration answers_interval = duration::milliseconds(250);
 
@@ -289,10 +286,7 @@ void node_copies::record_changed(member_id writer, const std::string& key,
   if (answers_.record_changed(writer, key, value)) {
     review_after(duration());  // when the other records of the same message are known, too
   }
-  if (key == level_key) {
-    update_stores();
-  }
-  if (reports_.record_changed(writer, key, value) || key == level_key) {
+  if (reports_.record_changed(writer, key, value)) {
     obstacles_.clear();
     on_obstacle_();
   }
@@ -302,8 +296,6 @@ void node_copies::member_ended(const member_ending& ending) {
   splits_ += ending.was_split || ending.has_given_up ? 1U : 0U;
   answers_.member_ended();
   reports_.member_ended();
-  levels_timer_.reset();
-  has_awaited_levels_ = false;
   obstacles_.clear();
   for (auto& [name, type] : types_) {
     type.has_open_change = false;
@@ -322,9 +314,6 @@ std::string node_copies::obstacle_of(const std::string& type) {
     return "this node cannot use its store: " + opened->second.refusal;
   }
   const type_version current = version_of(type);
-  if (opened != types_.end() && current.second == 0 && !host_.all_can_read(cluster::open_store{})) {
-    return "replication waits until all members run a release of casty that has it";
-  }
   known_obstacle& known = obstacles_[type];
   if (std::exchange(known.seen, current) != current) {
     known.text = reports_.obstacle_of(type);
@@ -349,12 +338,10 @@ std::string node_copies::unreadiness() {
     if (own == nullptr && record != records.end() && record->second->may_reopen()) {
       return "An error has closed this node's store of '" + name + "'.";
     }
-    // In an update from release 0.2, no store opens before the last member is replaced.
-    if (own == nullptr && host_.all_can_read(cluster::open_store{})) {
+    if (own == nullptr) {
       return "This node has not opened its store of '" + name + "'.";
     }
-    if (const std::size_t shards =
-            own == nullptr ? 0 : lacking_copies(*host_.state(), name)[own->id]) {
+    if (const std::size_t shards = lacking_copies(*host_.state(), name)[own->id]) {
       return "This node still gets its copies of " + std::to_string(shards) + " shards of '" +
              name + "'.";
     }
@@ -406,7 +393,6 @@ node_copies::type_version node_copies::version_of(const std::string& type) const
 
 void node_copies::add_answers(copy_view& view, const std::string& name, open_type& type) {
   view.records = answers_.stores_of(name);
-  view.old_members = answers_.old_members();
   view.awaited = answers_.awaited({name, type.role, type.is_durable, type.opened_at});
   view.orders = answers_.orders();
   if (outside_ == nullptr || !type.is_durable) {
@@ -484,29 +470,9 @@ void node_copies::update_store(const std::string& name, open_type& type) {
     log_.error("this node cannot use its store, so it keeps no copies of these entities",
                {{"type", name}, {"reason", reason}});
   }
-  if (refusal == store_refusal::none && !awaits_levels()) {
+  if (refusal == store_refusal::none) {
     propose_for_store(name, type, wanted);
   }
-}
-
-void node_copies::update_stores() {
-  for (auto& [name, type] : types_) {
-    update_store(name, type);
-  }
-}
-
-// A proposal waits for the levels, too, but warns at once about members of an earlier release.
-bool node_copies::awaits_levels() {
-  if (has_awaited_levels_ || host_.all_can_read(cluster::open_store{})) {
-    return false;
-  }
-  if (levels_timer_ == nullptr) {
-    levels_timer_ = transport_.after(level_arrival_time, [this] {
-      has_awaited_levels_ = true;
-      update_stores();
-    });
-  }
-  return true;
 }
 
 void node_copies::propose_for_store(const std::string& name, open_type& type,

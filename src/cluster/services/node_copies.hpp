@@ -121,8 +121,6 @@ class node_copies final : public copy_directory, public cluster_service {
   void review();
   void update_view(const std::string& name, open_type& type);
   void update_store(const std::string& name, open_type& type);
-  void update_stores();
-  [[nodiscard]] bool awaits_levels();
   void propose_for_store(const std::string& name, open_type& type, const change& wanted);
 
   logger log_;
@@ -137,8 +135,6 @@ class node_copies final : public copy_directory, public cluster_service {
   std::function<void()> on_obstacle_ = [] {};
   std::map<std::string, open_type> types_;
   std::map<std::string, known_obstacle> obstacles_;
-  std::unique_ptr<net::operation> levels_timer_;
-  bool has_awaited_levels_ = false;
   std::uint32_t splits_ = 0;
 
   std::atomic<bool> has_refused_ = false;

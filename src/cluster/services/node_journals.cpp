@@ -1,9 +1,10 @@
 #include "cluster/services/node_journals.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <string_view>
 
-#include "cluster/membership/levels.hpp"
+#include "cluster/membership/gossip.hpp"
 #include "cluster/services/record_text.hpp"
 
 namespace casty::cluster {
@@ -17,8 +18,6 @@ constexpr std::string_view pinned_key_prefix = "pinned\n";
 constexpr std::string_view database_key_prefix = "database\n";
 constexpr const char* given_up_key = "casty\ngiven up";
 constexpr std::size_t given_up_max = 16;
-// A member counts as an earlier release if its level has not arrived after this time.
-constexpr duration levels_timeout = duration::seconds(2);
 
 bool has_number(const std::vector<std::uint64_t>& numbers, std::uint64_t number) noexcept {
   return std::ranges::find(numbers, number) != numbers.end();
@@ -42,15 +41,6 @@ void node_journals::update(const cluster_state& agreed, member_id self) {
     types_[name].is_user = has_number(type.users, self);
     types_[name].hosts = type.hosts;
   }
-  update_levels();
-}
-
-void node_journals::update_levels() {
-  if (host_.all_can_read(raise_epochs{})) {
-    lacks_levels_since_.reset();
-  } else if (!lacks_levels_since_) {
-    lacks_levels_since_ = transport_.boot_time();
-  }
 }
 
 // The change is posted, so that the other records of the same message are known before it.
@@ -68,8 +58,7 @@ void node_journals::note_writer(member_id writer, bool has_records) {
 bool node_journals::record_changed(member_id writer, const std::string& key,
                                    const std::string* value) {
   std::unique_lock lock(mutex_);
-  if (key == level_key) {
-    update_levels();
+  if (key == presence_key) {
     lock.unlock();
     note_writer(writer, value != nullptr);
   } else if (key == given_up_key) {
@@ -110,7 +99,6 @@ void node_journals::member_ended(const member_ending& ending) {
   }
   const std::lock_guard lock(mutex_);
   self_ = {};
-  lacks_levels_since_.reset();
   addresses_.clear();
   writers_.clear();
   std::erase_if(given_up_, [](const auto& each) { return each.first != 0; });
@@ -197,13 +185,7 @@ std::vector<std::pair<member_id, const journal_record*>> node_journals::records_
 
 claimant node_journals::self() const {
   const std::lock_guard lock(mutex_);
-  claimant current = self_;
-  if (!lacks_levels_since_) {
-    current.levels = member_levels::sufficient;
-  } else if (transport_.recent_boot_time() - *lacks_levels_since_ >= levels_timeout) {
-    current.levels = member_levels::too_low;
-  }
-  return current;
+  return self_;
 }
 
 type_hosts node_journals::hosts_of(const std::string& type) const {

@@ -7,7 +7,6 @@
 #include <functional>
 #include <map>
 #include <mutex>
-#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -64,9 +63,6 @@ using deletion_holds = std::map<std::string, std::int64_t>;
 /// A longer hold is a finding.
 inline constexpr std::int64_t reported_hold_seconds = 60;
 
-/// Whether all members can read the changes that claims need.
-enum class member_levels : std::uint8_t { sufficient, unknown, too_low };
-
 /// This node as the holder of claims. All numbers are 0 while it is not a member.
 struct claimant {
   member_id member = 0;
@@ -74,7 +70,6 @@ struct claimant {
   std::uint64_t origin = 0;  // see `cluster_id_of`
   std::uint64_t take_overs = 0;
   std::uint64_t newest_epoch = 0;
-  member_levels levels = member_levels::unknown;
 };
 
 /// The members that host a type, as this node knows them.
@@ -150,7 +145,6 @@ class node_journals {
     std::map<member_id, database_record> databases = {};
   };
 
-  void update_levels();
   void note_writer(member_id writer, bool has_records);
   /// This node has left its cluster for another one, so the claims of that cluster do not count.
   void cluster_given_up(std::uint64_t cluster_id);
@@ -167,7 +161,6 @@ class node_journals {
 
   mutable std::mutex mutex_;  // only the network's thread changes the members below
   claimant self_;
-  std::optional<duration> lacks_levels_since_;
   std::map<member_id, std::string> addresses_;
   std::set<member_id> writers_;  // whose records have arrived
   std::map<std::string, known_type> types_;

@@ -142,60 +142,6 @@ void node_shards::survey(std::function<void(placed_types)> done) {
   });
 }
 
-feature_permission node_shards::permission_for(feature wanted) {
-  using enum feature_permission::state;
-  if (has_level_of(wanted)) {
-    return {allowed};
-  }
-  const std::lock_guard lock(mutex_);
-  if (!leaders_obstacle_.empty()) {
-    return {refused, {}, leaders_obstacle_};
-  }
-  for (const auto& [id, published] : levels_) {
-    const bool allows =
-        wanted.is_stored ? published.allows(wanted.level) : published.level >= wanted.level;
-    if (!allows && addresses_.contains(id)) {
-      return {refused, addresses_.at(id), published.obstacle(wanted.level, addresses_.at(id))};
-    }
-  }
-  return {wanted.is_stored ? waits : allowed};
-}
-
-bool node_shards::all_members_know(feature used) {
-  const std::lock_guard lock(mutex_);
-  return !host_.is_client() && std::ranges::all_of(addresses_, [&](const auto& member) {
-    const auto published = levels_.find(member.first);
-    return published != levels_.end() && published->second.level >= used.level;
-  });
-}
-
-void node_shards::note_obstacle(const std::string& obstacle) {
-  forgetting_obstacle_ = transport_.after(duration::seconds(2), [this] {
-    const std::lock_guard lock(mutex_);
-    leaders_obstacle_.clear();
-  });
-  const std::lock_guard lock(mutex_);
-  leaders_obstacle_ = obstacle;
-}
-
-bool node_shards::require_level(feature used) {
-  if (has_level_of(used)) {
-    return true;
-  }
-  transport_.post([this, used, wanted = cluster::require_level{used.level}] {
-    // A new cluster may find stored reminders, and no caller gets an error while they wait.
-    const std::string obstacle = permission_for(used).obstacle;
-    if (std::exchange(logged_level_obstacle_, obstacle) != obstacle && !obstacle.empty()) {
-      log_.warning("the cluster cannot require the level of a feature", {{"needs", obstacle}});
-    }
-    if (self_ != 0 && required_level() < wanted.level && host_.all_can_read(wanted) &&
-        !std::exchange(is_requiring_level_, true)) {
-      host_.propose(wanted, [this](change_result /*result*/) { is_requiring_level_ = false; });
-    }
-  });
-  return false;
-}
-
 // Proposes that this member uses the type. The observer gets its rows with the next change.
 void node_shards::begin(const std::string& name, open_type& type) {
   type.seen = 0;
@@ -243,10 +189,6 @@ void node_shards::publish(const std::string& type, journal_record record) {
 void node_shards::record_changed(member_id writer, const std::string& key,
                                  const std::string* value) {
   names_.record_changed(writer, key, value);
-  if (key == level_key && value != nullptr) {
-    const std::lock_guard lock(mutex_);
-    levels_[writer] = published_level::in_record(value);
-  }
   if (key == awaits_import_key) {
     if (value == nullptr) {
       awaiting_import_.erase(writer);
@@ -383,20 +325,11 @@ void node_shards::propose_releases(const std::string& type) {
 
 void node_shards::state_changed(const cluster_state& state, member_id self) {
   journals_.update(state, self);
-  required_level_.store(state.get().required_level);
   const casty::detail::member_list former_members = members_;
   {
     const std::lock_guard lock(mutex_);
     if (std::vector<member_id> current = state.sender_ids(); current != *members_) {
       members_ = std::make_shared<const std::vector<member_id>>(std::move(current));
-      std::erase_if(levels_, [&](const auto& each) { return state.find(each.first) == nullptr; });
-    }
-    if (members_ != former_members || self_ != self) {
-      levels_[self] = {current_level, level_max_};
-      addresses_.clear();
-      for (const auto& [id, each] : state.members()) {
-        addresses_[id] = each.node.address;
-      }
     }
     definitions_.clear();
     for (const auto& [name, type] : state.get().shards) {
@@ -565,11 +498,6 @@ void node_shards::member_ended(const member_ending& ending) {
   awaiting_import_.clear();
   is_import_awaited_ = false;
   journals_.member_ended(ending);
-  is_requiring_level_ = false;
-  {
-    const std::lock_guard lock(mutex_);
-    levels_.clear();
-  }
   if (std::exchange(self_, 0) != 0) {
     for (auto& [name, type] : types_) {
       type.has_journal_change = false;

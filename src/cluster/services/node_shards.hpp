@@ -18,7 +18,6 @@
 
 #include "casty/cluster/detail/shard_directory.hpp"
 #include "casty/runtime/log.hpp"
-#include "cluster/membership/levels.hpp"
 #include "cluster/services/hosted_types.hpp"
 #include "cluster/services/lone_copies.hpp"
 #include "cluster/services/member_names.hpp"
@@ -102,22 +101,6 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   }
   /// Whether the cluster keeps the copies of a type in memory. Nothing before this node has joined.
   [[nodiscard]] std::optional<bool> is_in_memory(const std::string& type);
-  [[nodiscard]] std::uint8_t required_level() const noexcept { return required_level_.load(); }
-  /// Whether the cluster has agreed on the level of a stored feature. It takes no lock.
-  [[nodiscard]] bool has_level_of(feature used) const noexcept {
-    return required_level() >= used.level;
-  }
-  /// Changes nothing. A member counts when its record has arrived.
-  [[nodiscard]] feature_permission permission_for(feature wanted);
-  /// False while the record of a member has not arrived, and in a client, which gets no records.
-  [[nodiscard]] bool all_members_know(feature used);
-  /// Returns `has_level_of`. If that is false, it proposes the level as soon as all members allow
-  /// it, and logs a member that does not. The caller repeats the call.
-  bool require_level(feature used);
-  /// For a client, which does not see the levels of members: the reply of the leader, for a moment.
-  void note_obstacle(const std::string& obstacle);
-  /// See `cluster_options`. Call it before the membership starts.
-  void set_level_max(std::optional<protocol_level> level) noexcept { level_max_ = level; }
   /// The time that a hand-off of this type may wait for a backlog. It is the maximum unless this
   /// node leaves, or must give up its copies.
   [[nodiscard]] duration hand_off_limit(const std::string& type);
@@ -203,7 +186,6 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   service_host& host_;
   node_copies& copies_;
   std::atomic<std::int64_t> acts_until_ = 0;
-  std::atomic<std::uint8_t> required_level_ = 0;
   std::atomic<std::int64_t> leaves_since_ = INT64_MAX;
   std::atomic<bool> awaits_backlog_ = false;
   std::set<member_id> awaiting_import_;
@@ -213,9 +195,6 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   member_id self_ = 0;
   bool has_lapsed_ = false;  // the member lease; stays set after a removal, until the next join
   std::string store_failure_;
-  bool is_requiring_level_ = false;
-  std::optional<protocol_level> level_max_;
-  std::string logged_level_obstacle_;
   std::map<std::string, open_type> types_;
   shard_strategies strategies_;
   member_names names_{log_, host_};
@@ -234,10 +213,6 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   std::unique_ptr<net::operation> next_batch_;
 
   std::mutex mutex_;
-  std::map<member_id, std::string> addresses_;
-  std::map<member_id, published_level> levels_;
-  std::string leaders_obstacle_;
-  std::unique_ptr<net::operation> forgetting_obstacle_;  // only on the thread of the network
   std::map<std::string, shard_definition> definitions_;  // of types that members use
   std::optional<std::set<std::string>> types_in_memory_;
   casty::detail::member_list members_ = std::make_shared<const std::vector<member_id>>();

@@ -49,7 +49,7 @@ void storage_orders::finish() {
   }
   host_.write_record(storage_order_key, std::nullopt);
   for (const auto& [id, address] : ended.awaited) {
-    ended.reports[address].failure = "does not reply (it needs casty 0.6 or later)";
+    ended.reports[address].failure = "does not reply";
   }
   ended.done(std::move(ended.reports));
 }

@@ -2,7 +2,7 @@
 /// Lets all members inspect or erase their data of a type that none of them uses.
 ///
 /// Such a type has no actors, and a member may run no type at all. So orders and their reports are
-/// gossip records. Members of release 0.5 ignore them.
+/// gossip records.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 /// @file
 /// The records that members publish about their stores, and the orders of operators.
 ///
-/// These are values of gossip records, so the agreed log keeps the forms that release 0.3 reads.
+/// They are values of gossip records, and not a part of the agreed log.
 #pragma once
 
 #include <algorithm>
@@ -15,7 +15,7 @@
 namespace casty::cluster {
 
 /// No store has this id. While a drop erases a type, `store_list::added` of its stores contains it.
-/// The shards wait for each listed store, so no release serves a type that is partly erased.
+/// The shards wait for each listed store, so no node serves a type that is partly erased.
 inline constexpr store_id unfinished_drop = 2;
 
 /// A bit for each shard.

@@ -1,5 +1,5 @@
 /// @file
-/// Encodes a `store_record` so that members of release 0.4 can read it.
+/// Encodes a `store_record` as the value of a gossip record.
 #pragma once
 
 #include <string>
@@ -10,8 +10,7 @@
 
 namespace casty::cluster {
 
-/// The fields that release 0.4 knows. It refuses a record with further fields, but ignores bytes
-/// behind the record. So `is_damaged` is such a byte, or else `is_warming`.
+/// The value begins with these fields. One byte may follow, for `is_damaged` or else `is_warming`.
 struct common_store_fields {
   bool is_durable = false;
   store_id store = 0;

@@ -62,8 +62,6 @@ class service_host {
   [[nodiscard]] virtual bool has_left() const = 0;
   /// All members and clients have the state of this index. It grows without a call of the services.
   [[nodiscard]] virtual std::uint64_t applied_by_all() const = 0;
-  /// Whether all members have the level of a change. Otherwise its proposal waits.
-  [[nodiscard]] virtual bool all_can_read(const change& wanted) const = 0;
 
   /// Proposes a change for this member. The services may be called before this function returns.
   ///

@@ -7,11 +7,13 @@
 
 #include "casty/core/error.hpp"
 #include "casty/wire/codec.hpp"
-#include "cluster/state/features.hpp"
 
 namespace casty::cluster {
 
 namespace {
+
+// The admission of a client raises `required_level` to this value.
+constexpr std::uint8_t level_with_clients = 7;
 
 // Logs in a `data_dir` may be from an earlier version, whose structs had fewer fields.
 template <class Type>
@@ -268,7 +270,7 @@ struct cluster_state::application {
     rows.erase(earlier);
     rows[state.index] = client;
     ++state.clients.admitted;
-    state.required_level = std::max(state.required_level, features::clients.level);
+    state.required_level = std::max(state.required_level, level_with_clients);
     return change_result::applied;
   }
 
@@ -317,23 +319,7 @@ void cluster_state::take_over(std::uint64_t cluster_id) noexcept {
   ++content_.take_overs;
 }
 
-// Earlier releases refuse a struct with more fields, so unused fields at the end are left out. The
-// first byte counts the fields.
-std::vector<std::byte> cluster_state::snapshot() const {
-  std::vector<std::byte> bytes = to_bytes(content_);
-  const auto leave_out = [&bytes]<class Field>(const Field& last) {
-    const bool is_unused = last == Field();
-    if (is_unused) {
-      bytes.front() = static_cast<std::byte>(std::to_integer<unsigned>(bytes.front()) - 1);
-      bytes.resize(bytes.size() - to_bytes(last).size());
-    }
-    return is_unused;
-  };
-  if (leave_out(content_.clients) && leave_out(content_.required_level)) {
-    leave_out(content_.copies);
-  }
-  return bytes;
-}
+std::vector<std::byte> cluster_state::snapshot() const { return to_bytes(content_); }
 
 command_result cluster_state::apply(std::uint64_t index, const command& agreed) {
   content_.index = index;

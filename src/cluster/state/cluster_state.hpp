@@ -90,7 +90,7 @@ struct arrive {
 struct withdraw {
   std::string barrier = {};
 };
-/// A feature of this level is in use, so the leader admits no older node any more.
+/// Raises `required_level`. Stored logs contain it, and members of release 0.7 propose it.
 struct require_level {
   std::uint8_t level = 0;
 };
@@ -189,9 +189,10 @@ class cluster_state {
     std::map<std::string, barrier> barriers = {};
     std::uint32_t take_overs = 0;  // see `take_over`
     shard_table shards = {};
-    copy_table copies = {};  // not in a snapshot while it is empty
-    std::uint8_t required_level = 0;  // not in a snapshot while it is 0
-    client_table clients = {};        // not in a snapshot before the first client
+    // A stored snapshot may end before any of the next fields.
+    copy_table copies = {};
+    std::uint8_t required_level = 0;  // only release 0.7 acts on it, but all members must agree
+    client_table clients = {};
 
     friend bool operator==(const content&, const content&) = default;
   };

@@ -104,18 +104,4 @@ TEST_CASE("cluster/attached_services: services get the value of a record, or its
   CHECK(node.calls == Calls{"first: a=x", "second: a=x", "first: a=none", "second: a=none"});
 }
 
-TEST_CASE("cluster/attached_services: a newer change is readable when all levels have arrived") {
-  NodeWithServices node;
-  node.member.join();
-  CHECK(node.services.all_can_read(withdraw{}));
-
-  for (const member_id each : {2U, 3U}) {
-    CHECK(!node.services.all_can_read(raise_epochs{}));
-    node.member.receive(
-        each, gossip_records{.writer = each, .version = 1, .records = {{level_key, {1, "5"}}}});
-  }
-
-  CHECK(node.services.all_can_read(raise_epochs{}));
-}
-
 }  // namespace

@@ -69,11 +69,7 @@ TEST_CASE("cluster/services/copy_reports: only a node that refuses loses the adv
   const shard_report refusing{.shard = 0, .waits_for = "start it", .advice = {"a:1", "if gone"}};
   const shard_report silent{.shard = 1, .waits_for = "start it", .advice = {"a:12", "if gone"}};
 
-  SUBCASE("a current owner") { members.report({.shards = {refusing, silent}}); }
-  SUBCASE("an owner of release 0.6") {
-    members.report({.shards = {{0, "start it" + refusing.advice.text()},
-                               {1, "start it" + silent.advice.text()}}});
-  }
+  members.report({.shards = {refusing, silent}});
 
   const std::vector<shard_report> read = members.reader.shards_of("accounts");
   CHECK(

@@ -6,7 +6,7 @@
 
 #include <doctest/doctest.h>
 
-#include "cluster/membership/levels.hpp"
+#include "cluster/membership/gossip.hpp"
 #include "cluster/services/record_text.hpp"
 #include "simulation/transport.hpp"
 #include "support/copied_state.hpp"
@@ -23,9 +23,9 @@ struct answering_member {
     host.member = self;
   }
   void hears(casty::cluster::member_id writer, const std::string& record) {
-    const std::string level = std::to_string(casty::cluster::current_level);
+    const std::string presence = casty::cluster::presence_value;
     answers.record_changed(writer, "casty\nanswers", &record);
-    answers.record_changed(writer, casty::cluster::level_key, &level);
+    answers.record_changed(writer, casty::cluster::presence_key, &presence);
     answers.update();
   }
   [[nodiscard]] address_list absent_debtors(bool is_durable) {
@@ -58,6 +58,20 @@ TEST_CASE("cluster/services/member_answers: later members learn of a caller that
 
   cluster.join("caller:1");
   CHECK(later.absent_debtors(true).empty());
+}
+
+TEST_CASE("cluster/services/member_answers: after a member's first record, no store is an answer") {
+  const support::copied_state cluster(2);
+  answering_member founder(cluster, 1);
+  founder.answers.update();
+  const auto waiting = founder.answers.awaited({.type = "accounts"});
+  REQUIRE(waiting.size() == 1);
+  CHECK(waiting[0].address == "node2:1");
+
+  const std::string value = "10";
+  CHECK(founder.answers.record_changed(2, "casty\nlevel", &value));
+
+  CHECK(founder.answers.awaited({.type = "accounts"}).empty());
 }
 
 TEST_CASE(

@@ -6,10 +6,10 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <variant>
 
 #include <doctest/doctest.h>
 
-#include "cluster/membership/levels.hpp"
 #include "simulation/transport.hpp"
 #include "support/copied_state.hpp"
 #include "support/fake_replicas.hpp"
@@ -55,20 +55,18 @@ TEST_CASE("cluster/services/node_copies: all nodes get the stores and sets, befo
   });
 }
 
-TEST_CASE("cluster/services/node_copies: members of one release start and join without a warning") {
-  support::recorded_log log;
-  on_fake_replicas(log.with(three_founders(1, 5)), [&](simulation::cluster& c, fake_replicas& run) {
+TEST_CASE("cluster/services/node_copies: members that start and join open their stores") {
+  on_fake_replicas(three_founders(1, 5), [](simulation::cluster& c, fake_replicas& run) {
     c[4].stop();
     c[4].start();
     c.run_for(duration::seconds(10));
 
     CHECK(run.view(0).stores.size() == 5);
-    CHECK(log.count("release") == 0);
   });
 }
 
 TEST_CASE(
-    "cluster/services/node_copies: a store waits for the levels, and later lets the log warn") {
+    "cluster/services/node_copies: a store opens before the records of other members arrive") {
   simulation::world world{1};
   simulation::fabric fabric{world};
   simulation::simulated_transport network{fabric, "node1:1"};
@@ -76,21 +74,14 @@ TEST_CASE(
   support::recording_service_host host;
   host.agreed = &cluster.state();
   host.member = 1;
-  host.has_levels = false;
   node_copies copies(casty::logger(nullptr), network, host, "zone");
   copies.open("accounts", "", std::make_shared<SilentObserver>());
+
   copies.open_store("accounts", {.id = 101});
   world.run_for(duration::seconds(1));
-  CHECK(host.proposed.empty());
-  CHECK(has_part(copies.obstacle_of("accounts"), "waits until all members run a release"));
 
-  SUBCASE("the levels arrive") {
-    host.has_levels = true;
-    copies.record_changed(2, level_key, nullptr);
-  }
-  SUBCASE("they do not") { world.run_for(duration::seconds(5)); }
-
-  CHECK(host.proposed.size() == 1);
+  REQUIRE(host.proposed.size() == 1);
+  CHECK(std::get<open_store>(host.proposed[0].wanted).id == 101);
 }
 
 TEST_CASE("cluster/services/node_copies: the zone and the profile of a node reach the view") {

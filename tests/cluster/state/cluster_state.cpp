@@ -1,14 +1,19 @@
 #include "cluster/state/cluster_state.hpp"
 
 #include <algorithm>
+#include <cstddef>
 #include <random>
 #include <string>
+#include <type_traits>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include <doctest/doctest.h>
 
 #include "casty/core/error.hpp"
+#include "cluster/services/record_text.hpp"
+#include "support/copied_state.hpp"
 
 namespace {
 
@@ -176,6 +181,58 @@ TEST_CASE("cluster/cluster_state: a lagging node publishes what a snapshot has c
 
   CHECK(kinds(events) == std::vector{kind::removed, kind::unreachable, kind::up});
   CHECK(lagging.get() == log.state.get());
+}
+
+TEST_CASE("cluster/cluster_state: a snapshot has all fields, also unused ones") {
+  support::copied_state real(3);
+  const auto check_snapshot = [&] {
+    const std::vector<std::byte> bytes = real.state().snapshot();
+    CHECK(std::to_integer<int>(bytes.front()) == 15);
+    CHECK(cluster_state(bytes).get() == real.state().get());
+  };
+  check_snapshot();
+
+  real.open_all();
+  check_snapshot();
+
+  real.apply(1, admit_client{{.address = "a.client:0", .session = 1, .label = "web"}});
+  CHECK(real.state().get().clients.rows.at(real.index()).label == "web");
+  check_snapshot();
+
+  real.apply(1, remove_members{{real.index()}});
+  CHECK(real.state().get().clients.rows.empty());
+  check_snapshot();
+}
+
+// The first byte counts the fields.
+TEST_CASE("cluster/cluster_state: a stored snapshot may lack its last three fields") {
+  const cluster_state state(three_founders());
+  std::vector<std::byte> bytes = state.snapshot();
+
+  for (const std::size_t last_field_bytes :
+       {record_text(client_table()).size(), sizeof(std::uint8_t),
+        record_text(copy_table()).size()}) {
+    bytes.front() = static_cast<std::byte>(std::to_integer<int>(bytes.front()) - 1);
+    bytes.resize(bytes.size() - last_field_bytes);
+
+    CHECK(cluster_state(bytes).get() == state.get());
+  }
+}
+
+static_assert(std::variant_size_v<change> == 20);
+static_assert(std::is_same_v<std::variant_alternative_t<18, change>, require_level>);
+
+TEST_CASE("cluster/cluster_state: the first client and require_level raise the required level") {
+  agreed log;
+
+  log.apply(1, admit_client{{.address = "a.client:0", .session = 1}});
+  CHECK(log.state.get().required_level == 7);
+  CHECK(log.apply(2, require_level{7}).result == change_result::unchanged);
+  CHECK(log.apply(2, require_level{8}).result == change_result::applied);
+  CHECK(log.apply(2, require_level{5}).result == change_result::unchanged);
+  log.apply(1, admit_client{{.address = "b.client:0", .session = 1}});
+
+  CHECK(cluster_state(log.state.snapshot()).get().required_level == 8);
 }
 
 // Random commands, some of them repeated, on two nodes. One of them restarts from snapshots.

@@ -223,17 +223,6 @@ TEST_CASE(
   CHECK(!find_store(cluster.copies(), 102)->is_draining);
 }
 
-TEST_CASE("cluster/state/copy_table: a snapshot has one more field only with a replicated type") {
-  copied_state cluster(2);
-  const std::vector<std::byte> without = cluster.state().snapshot();
-  CHECK(cluster_state(without).get() == cluster.state().get());
-
-  cluster.open_all();
-
-  CHECK(without.front() == std::byte{12});
-  CHECK(cluster.state().snapshot().front() == std::byte{13});
-}
-
 TEST_CASE("cluster/state/copy_table: a table that does not fit its shards is not consistent") {
   cluster_state::content state = with_one_set().state().get();
   replicated_type& type = state.copies.at("accounts");
