@@ -24,16 +24,6 @@
 
 namespace casty {
 
-namespace detail {
-
-// Has no effect. It remains because released structs keep their fields.
-struct hosting_marks {
-  bool is_hosted = false;
-  bool has_default_prefix = false;
-};
-
-}  // namespace detail
-
 /// Options of a type of entities. All nodes must use the same `num_shards`, `role`, `strategy` and
 /// `pinned_to`, and the same journals. `[actors.TYPE]` in the configuration provides `mailbox`,
 /// `supervision`, `dispatcher`, `threads`, `num_shards` and `replication` if they are not set here.
@@ -111,8 +101,6 @@ struct sharding_options {
   /// The most keys that one entity remembers, up to 1,000,000; they also have at most 64 MiB. A
   /// further key is refused. 0: as configured, or 100,000.
   std::uint32_t keys_max = 0;
-
-  detail::hosting_marks hosted = {};  ///< for casty
 };
 
 /// The entities of a type, as `behaviors::sharded` describes them.

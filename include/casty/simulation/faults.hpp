@@ -55,7 +55,6 @@ struct fault {
 
 /// Maximum drift of a clock, in parts per million: 10 %.
 inline constexpr std::int32_t drift_ppm_max = 100'000;
-[[deprecated("use drift_ppm_max")]] inline constexpr std::int32_t most_drift = drift_ppm_max;
 
 /// Describes a fault: "3.21 s: node2 is killed, for 1.5 s".
 [[nodiscard]] std::string to_string(const fault& fault);

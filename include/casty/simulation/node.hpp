@@ -92,7 +92,6 @@ class node {
   [[nodiscard]] casty::journal shared_journal(std::string_view name) const;
   /// A random number, derived from the seed. For random decisions of the program.
   [[nodiscard]] std::uint64_t random() const noexcept;
-  [[nodiscard, deprecated("use random")]] std::uint64_t chance() const noexcept { return random(); }
 
   /// Ends the process immediately. No actor of it runs any more, and no hooks run. If the links
   /// allow it, peers see their connections close; data in transit may arrive before or be lost.

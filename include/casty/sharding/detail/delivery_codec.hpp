@@ -7,10 +7,25 @@
 #include <array>
 #include <type_traits>
 
+#include "casty/core/detail/diagnostic.hpp"
 #include "casty/persistence/detail/stored_message.hpp"
 #include "casty/remote/detail/protocol_descriptor.hpp"
 #include "casty/sharding/detail/entity_ask.hpp"
 #include "casty/wire/detail/reply_member.hpp"
+#include "casty/wire/diagnostics.hpp"
+
+namespace casty {
+
+// diagnostic
+/// Diagnostic for `outbox().tell` without a value for a scalar field that has no default.
+template <class Message, class Place>
+struct outbox_message_lacks_a_value_for : detail::diagnostic {
+  static_assert(detail::is_free_of<outbox_message_lacks_a_value_for>,
+                "casty::outbox: a field of the message is left out, and has no default; pass its "
+                "value, or give the field a default");
+};
+
+}  // namespace casty
 
 namespace casty::detail {
 
@@ -71,7 +86,7 @@ struct delivery_writer {
           detail::entity_request<Message>(nobody, std::forward<Fields>(fields)...));
     } else {
       if constexpr (lacks_default<Message, sizeof...(Fields)>) {
-        detail::warn<leave_out_field<Message, sizeof...(Fields) + 1>>();
+        outbox_message_lacks_a_value_for<Message, field<sizeof...(Fields) + 1>>::see();
       }
       return detail::store_message(detail::built<Message>([&](void* storage) {
         detail::build_message<Message>(storage, std::forward<Fields>(fields)...);
