@@ -45,15 +45,15 @@ enum class part_operation : std::uint8_t {
   omit_blank = 12,     // the request's names that have events of their own since their last erasure
   find_unerased = 13,  // the first entity with data whose name begins with the one of the request
 
-  // About all shards of distributed data, from release 0.5 on. See `cluster::data_order`.
+  // About all shards of distributed data. See `cluster::data_order`.
   end_subscriptions = 14,
   drop_history = 15,
 
-  // About one part, from release 0.5 on. Replies with the `number` of a new marker for projections.
+  // About one part. Replies with the `number` of a new marker for projections.
   add_marker = 16,
   // Replies with at most one record: the events of the request's name above its `number`. The
-  // reply's `number` is that of the last event. With `with_times`, a host from release 0.6 on keeps
-  // the times of the events, and so may reply with several records.
+  // reply's `number` is that of the last event. With `with_times`, the host keeps the times of the
+  // events, and so may reply with several records.
   history = 17,
 };
 

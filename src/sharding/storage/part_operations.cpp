@@ -10,7 +10,6 @@
 #include "persistence/commit_times.hpp"
 #include "persistence/messages/message_format.hpp"
 #include "persistence/skipping_journal.hpp"
-#include "sharding/compat/history_times.hpp"
 #include "sharding/storage/journal_calls.hpp"
 #include "sharding/storage/shard_access.hpp"
 
@@ -64,7 +63,6 @@ task<part_values> part_operations::run(part_operation operation, part_values arg
     case part_operation::write:
       return write(std::move(arguments.records));
     case part_operation::history:
-      arguments = compat::history_from_older_reader(std::move(arguments));
       return history(arguments.names.empty() ? "" : arguments.names.front(), arguments.number,
                      arguments.with_times);
     case part_operation::last_events:
@@ -78,7 +76,7 @@ task<part_values> part_operations::run(part_operation operation, part_values arg
     case part_operation::find_unerased:
       return find_unerased(arguments.names.empty() ? "" : arguments.names.front());
     default:
-      throw error(errc::unknown_type, "the node runs an older casty; update all nodes");
+      throw error(errc::unknown_type, "the node does not know this operation; update all nodes");
   }
 }
 

@@ -7,12 +7,13 @@
 #include <memory>
 #include <optional>
 #include <utility>
+#include <variant>
 
 #include "casty/sharding/entity_type.hpp"
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/routing/mailbox_marker.hpp"
 #include "runtime/services/system_services.hpp"
-#include "sharding/compat/older_calls.hpp"
+#include "sharding/previous/call_content.hpp"
 #include "sharding/shard_runner.hpp"
 #include "sharding/wake/captured_reply.hpp"
 #include "sharding/wake/sent_task.hpp"
@@ -99,9 +100,9 @@ class task_parcel final : public shard_parcel {
       task_->fail(errc::timeout);
       return;
     }
-    detail::shard_call call{header, std::move(entity_), {}, task_->reply_to};
-    if (write_task(call)) {
-      detail::ref_access::make<detail::shard_control>(peer).tell(std::move(call));
+    if (std::optional<detail::stored_message> sent = task_for_peer(task_->content)) {
+      detail::ref_access::make<detail::shard_control>(peer).tell(
+          detail::shard_call{header, std::move(entity_), {}, task_->reply_to, std::move(*sent)});
     }
   }
   void drop(const actor_handle& shard, dead_letter_reason reason) override {
@@ -120,18 +121,6 @@ class task_parcel final : public shard_parcel {
   }
 
  private:
-  // A former owner may forward the call to any member.
-  [[nodiscard]] bool write_task(detail::shard_call& call) {
-    cluster::node_shards& shards = runner_of(shard_actor_.actor).type().storage->services().shards;
-    if (!shards.all_members_know(cluster::features::tasks_with_schemas)) {
-      return compat::write_older_call(detail::system_of(shard_actor_.actor), *task_, call);
-    }
-    std::optional<detail::stored_message> sent = task_for_peer(task_->content);
-    if (sent) {
-      call.task = std::move(*sent);
-    }
-    return !call.task.name.empty();
-  }
   [[nodiscard]] const detail::operator_task* order() const noexcept {
     return std::get_if<detail::operator_task>(&task_->content);
   }
@@ -205,17 +194,18 @@ void route_task(shard_runner& runner, shard_header header, std::string entity,
 }
 
 void receive_task(shard_runner& runner, detail::shard_call& call) {
-  std::optional<detail::open_task> posted;
-  if (!call.content.empty()) {
-    posted = compat::read_older_call(detail::system_of(runner.self().actor), call);
-  } else if (std::optional<detail::entity_task> content = task_from_peer(call.task)) {
-    posted = detail::open_task{std::move(*content), {}, std::move(call.reply_to)};
-  }
-  if (!posted) {
+  std::optional<detail::entity_task> content =
+      call.content.empty() ? task_from_peer(call.task) : previous::task_in(call.content);
+  if (!content) {
     detail::reply_access::fail(call.reply_to, errc::schema_mismatch);
     return;
   }
-  route_task(runner, call.header, std::move(call.entity), std::move(*posted));
+  if (!call.content.empty() && std::holds_alternative<detail::operator_task>(*content)) {
+    call.reply_to.tell({errc::unavailable, previous::refusal_of_command});
+    return;
+  }
+  route_task(runner, call.header, std::move(call.entity),
+             {std::move(*content), {}, std::move(call.reply_to)});
   runner.measure();
 }
 

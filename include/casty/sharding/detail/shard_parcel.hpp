@@ -26,7 +26,7 @@ enum class sender_kind : std::uint8_t {
   not_an_entity,
   closing_entity,  // it waits for the reply, and its shard cannot move before that
   entity,          // of a shard that is open
-  watcher,         // of `behaviors::watching`; release 0.5 treats it like `entity`
+  watcher,         // of `behaviors::watching`
 };
 
 struct system_services;
@@ -89,7 +89,7 @@ struct shard_flushed {
 struct shard_call {
   shard_header header;
   std::string entity;
-  std::string content;  // empty, except in protocol 7: see sharding/compat/task_codec.hpp
+  std::string content;  // empty, except from release 0.7: see sharding/previous/call_content.hpp
   casty::reply_to<call_result> reply_to;
   stored_message task = {};  // one of its structs, with its schema
 };
