@@ -9,7 +9,6 @@
 #include "casty/core/duration.hpp"
 #include "casty/sharding/detail/shard_parcel.hpp"
 #include "casty/sharding/detail/shard_token.hpp"
-#include "cluster/state/features.hpp"
 #include "runtime/services/place_pool.hpp"
 
 namespace casty::sharding {
@@ -82,9 +81,6 @@ class shard_host {
   }
   /// Lets a shard of the type on this node passivate an entity.
   virtual void request_eviction(eviction_from /*source*/) {}
-
-  /// Whether all members know the keys of callers, and always will. Proposes that.
-  [[nodiscard]] virtual cluster::feature_permission permit_keys() { return {}; }
 
   /// The time that a hand-off may still wait for a backlog. It is the maximum for a move for
   /// balance, and 0 if the entities cannot work here.

@@ -10,7 +10,6 @@
 #include "core/errc_traits.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_deadlines.hpp"
-#include "runtime/messaging/failure_reasons.hpp"
 #include "sharding/request_identity.hpp"
 #include "sharding/type_limits.hpp"
 
@@ -59,7 +58,7 @@ shard_requests::~shard_requests() {
 
 void shard_requests::start(std::unique_ptr<repeated_request> request, std::uint64_t epoch) {
   const std::uint32_t ticks = ticks_until(request->deadline - request->waited);
-  if (waiting_.empty() && refused_.empty() && may_begin(*request, epoch) && !has_key(*request)) {
+  if (waiting_.empty() && refused_.empty() && may_begin(*request, epoch)) {
     begin({.request = std::move(request), .ticks_left = ticks}, epoch);
   } else if (const errc refusal = refusal_of_wait(*request); refusal != errc{}) {
     request->fail(refusal);
@@ -135,18 +134,6 @@ void shard_requests::begin_waiting(std::uint64_t epoch) {
       skipped.fail(skipped.is_overtaken ? errc::unavailable : errc::timeout);
       waiting_.pop_front();
       continue;
-    }
-    if (has_key(*waiting_.front().request)) {
-      const cluster::feature_permission permission = host_.permit_keys();
-      if (permission.is == cluster::feature_permission::state::waits) {
-        break;  // until the next tick
-      }
-      if (permission.is == cluster::feature_permission::state::refused) {
-        const detail::reason_scope explained("once_for needs " + permission.obstacle);
-        waiting_.front().request->fail(errc::unavailable, {.is_unapplied = true});
-        waiting_.pop_front();
-        continue;
-      }
     }
     open_request next = std::move(waiting_.front());
     waiting_.pop_front();

@@ -113,7 +113,6 @@ class shard_runner final : public shard_host {
   void wake_long_replays() override { limits_.long_replays.grant_all(number_); }
   [[nodiscard]] detail::place_pool::place request_place(const std::string& id) override;
   void request_eviction(eviction_from source) override;
-  [[nodiscard]] cluster::feature_permission permit_keys() override;
   [[nodiscard]] duration hand_off_limit() const override;
   void report_backlog(const std::string& id, bool is_given_up) override;
   [[nodiscard]] bool keeps_list() const noexcept override;

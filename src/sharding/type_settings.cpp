@@ -199,9 +199,8 @@ type_settings settings_of_form(type_form form, const type_config& config,
   return settings;
 }
 
-// The `reference.toml` of releases up to 0.5 has `replicas = 0` in `[defaults]`, so the owner of a
-// copied file may never have chosen that value. It must still apply, because the events of a type
-// without replicas are stored in another form.
+// `replicas = 0` in `[defaults]` may come from a copied file, whose owner has never chosen it. It
+// must still apply, because the events of a type without replicas are stored in another form.
 void warn_if_defaults_remove_replicas(clustered_actor_system& node, const type_config& config) {
   if (!config.entry.replication.replicas && config.defaults.replication.replicas == 0U) {
     detail::services_of(node)->log.write(

@@ -144,8 +144,7 @@ void entity_kit::wait_for_shard(const std::string& type) {
   sharding::token_ptr token;
   const auto is_ready = [&] {
     token = storage->token_of(0);
-    return token != nullptr && token->host->has_lease() &&
-           sharding::access_of(*token).wakes().require_level();
+    return token != nullptr && token->host->has_lease();
   };
   parts_->nodes.eventually("the shard of " + type + " starts", is_ready, shard_start_timeout);
   (void)detail::journal_reply<admission>(system(), [&](reply_to<admission> done) {

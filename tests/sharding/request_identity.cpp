@@ -21,7 +21,7 @@ struct empty_parcel final : detail::shard_parcel {
   std::string id = "alice";
 };
 
-TEST_CASE("sharding/request_identity: a number travels in the header, as in earlier releases") {
+TEST_CASE("sharding/request_identity: a number travels in the header") {
   empty_parcel sent(detail::shard_header{.origin = 3});
   CHECK(std::holds_alternative<std::monostate>(detail::identity_of(sent)));
 
@@ -34,7 +34,7 @@ TEST_CASE("sharding/request_identity: a number travels in the header, as in earl
   CHECK(std::get<detail::request_id>(detail::identity_of(sent)).open_from == 5);
 }
 
-TEST_CASE("sharding/request_identity: a key travels behind the id, as in release 0.5") {
+TEST_CASE("sharding/request_identity: a key travels behind the id") {
   empty_parcel sent(detail::shard_header{});
   detail::set_identity(sent, detail::request_key{1, 2, 3, 4});
   detail::encode_identity(sent, sent.id);

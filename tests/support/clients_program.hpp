@@ -69,7 +69,7 @@ struct run_settings {
   data::data_settings data;
   casty::sharding_options recorders = {.num_shards = 6};
   bool replicates_wallets = false;
-  bool hosts_wallets;  // otherwise they have the older form
+  bool hosts_wallets;  // otherwise they use behaviors::sharded
   bool has_admission;  // of hosted wallets
 };
 

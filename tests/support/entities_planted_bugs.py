@@ -62,7 +62,8 @@ BUGS = {
          "    if (used.keys < limits.keys_max &&"),
     ],
     "a reply is sent only once": [
-        ("if (is_stored) {", "if (is_stored || BUG) {"),
+        ("if (is_stored) {",
+         "if (BUG && !is_stored) {\n    forget(call);\n    return;\n  }\n  if (is_stored) {"),
     ],
     "the time limit replaces a reply": [
         ("  if (call.offer.unanswered && !call.outcome",

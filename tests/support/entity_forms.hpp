@@ -19,7 +19,7 @@ namespace support {
 /// A search over many seeds then fails unless it has run both forms.
 inline void expect_both_forms(casty::simulation::cluster& c, bool is_hosted) {
   c.sometimes("the entities are hosted", [is_hosted] { return is_hosted; });
-  c.sometimes("the entities have the older form", [is_hosted] { return !is_hosted; });
+  c.sometimes("the entities are not hosted", [is_hosted] { return !is_hosted; });
 }
 
 /// True for 3 of the 5 hosted seeds among 11. Their types refuse and skip asks, as by default. With

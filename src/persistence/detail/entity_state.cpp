@@ -150,15 +150,10 @@ bool entity_state::apply(const stored_value& event, std::uint64_t sequence) {
   } else if (const std::optional<messages_record> record = messages_in(event)) {
     messages().replay(*record, sequence);
   } else if (key_records::is_record(event)) {
-    if (keys_ == nullptr && log_.wakes() != nullptr) {
-      log_.wakes()->require_level_of_keys();
-    }
     live_keys().restore(event);
-    return true;
   } else {
     return replay_of_user(event, sequence) || requests_.restore(event);
   }
-  (void)messages().waker().has_level();  // a new cluster may have found the data of an earlier one
   return true;
 }
 

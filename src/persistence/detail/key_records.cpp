@@ -41,11 +41,9 @@ constexpr std::size_t key_overhead_bytes = 128;
 constexpr std::size_t keys_record_bytes = std::size_t{1} << 20U;
 
 // The key of a read follows a marker with the same hash and this `schema`; real ones are odd or 0.
-// Release 0.5 reads the marker as a key, and then replaces it with the real entry.
 constexpr std::uint64_t read_marker_schema = 2;
 
-// A key with this bit flipped in its `schema` has the hash of `fields_with_entities`. Release 0.6
-// takes it for the key of another schema, and compares no field.
+// A key with this bit flipped in its `schema` has the hash of `fields_with_entities`.
 constexpr std::uint64_t entity_refs_bit = 4;
 
 std::uint64_t fields_with_entities(const request_scope& request, const void* message) {

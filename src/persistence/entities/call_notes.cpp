@@ -90,7 +90,6 @@ task<errc> note_end(entity_state& state, command_batch& batch, const attempt_tas
 }  // namespace
 
 // A reminder can only be stored as a whole, so the next time of a large call goes into its note.
-// Release 0.5 keeps that time, too, but lists the call as held meanwhile.
 void stage_next_time(entity_messages& messages, stored_reminder call, wall_ms due) {
   const std::string key = call.key;
   attempt_note note = note_of_call(messages, call);

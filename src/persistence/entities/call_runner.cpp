@@ -142,7 +142,6 @@ void call_table::inherit(tracked_call& call) const {
   call.needs_note = call.offer.owner.is_sharded();
   // The runner of a single actor ends with that actor, and so sends no claims.
   call.may_run_elsewhere = call.offer.owner.has_peers() && settings_.kept == nullptr;
-  call.has_older_owner = false;
   call.is_retry = call.is_retry || wall_time() - call.offer.began > young_call;
   const bool has_time = wall_time() + hand_off_time < call.offer.deadline;
   if (call.may_run_elsewhere && has_time) {
@@ -399,13 +398,10 @@ void call_table::send_report(tracked_call& call, entity_task content) {
 }
 
 void call_table::end_report(const report_ended& ended) {
-  tracked_call* call = find(ended.reminder_key);
   if (ended.step == attempt_step::continues) {
-    if (call != nullptr && ended.reply) {
-      call->has_older_owner = ended.reply->failure == errc::bad_argument;
-    }
     return;
   }
+  tracked_call* call = find(ended.reminder_key);
   call = call != nullptr && call->open_report == ended.report ? call : nullptr;
   const bool had_note = call != nullptr && call->note;
   if (call != nullptr) {
@@ -428,11 +424,10 @@ void call_table::end_report(const report_ended& ended) {
 void call_table::end_report_of_outcome(tracked_call& call, call_outcome& outcome,
                                        const result<call_result>& reply) {
   const bool is_reply = outcome.is_reply && outcome.reports != 0;  // else it has come meanwhile
-  const bool is_stored =
-      reply ? reply->failure == errc{} : reply.error() == errc::no_reply && call.has_older_owner;
+  const bool is_stored = reply && reply->failure == errc{};
   if (is_stored) {
     // An earlier report may have closed the call, although it has failed.
-    const bool has_counted = !reply || reply->has_existed || (is_reply && outcome.reports > 1);
+    const bool has_counted = reply->has_existed || (is_reply && outcome.reports > 1);
     if (!is_reply && has_counted) {
       monitor_.ended_unanswered(call.offer);
     }

@@ -36,7 +36,7 @@ class effect_watch {
   send_watch sends_;
 };
 
-/// Runs a plain command handler. One of the older form may send, so it is not watched.
+/// Runs a plain command handler. One of `behaviors::event_sourced` may send, so it is not watched.
 [[nodiscard, gnu::always_inline]] inline behavior_base run_watched(
     const command_handler& handler, entity_base& entity, void* message,
     std::vector<stored_value>& records) {

@@ -83,7 +83,6 @@ class tracked_call {
   // The entity gets one report at a time: an outcome, or a step of a noted attempt.
   std::uint64_t open_report = 0;
   duration next_report_at;
-  bool has_older_owner = false;  // of release 0.5, which does not confirm outcomes
 
  private:
   [[nodiscard]] bool may_become(call_phase next) const noexcept {

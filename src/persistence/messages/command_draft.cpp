@@ -120,9 +120,6 @@ void command_draft::check() const {
     check_limit(total, records_->bytes(), limits.stored_bytes_max,
                 "bytes for all reminders and deliveries", " (stored_bytes_max)");
   }
-  if (const std::string obstacle = waker_->level_obstacle(); !obstacle.empty()) {
-    throw command_refused(errc::unavailable, "reminders, outboxes and erasure need " + obstacle);
-  }
 }
 
 // A note ends with its message.

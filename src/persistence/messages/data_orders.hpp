@@ -1,8 +1,7 @@
 /// @file
 /// Carries out `casty entity --send` and `casty dump --states` in an entity.
 ///
-/// For both functions, the entity is current, and its batch is closed. They never reply with
-/// bad_argument, because that is how release 0.5 refuses these orders.
+/// For both functions, the entity is current, and its batch is closed.
 #pragma once
 
 #include "persistence/detail/command_batch.hpp"

@@ -15,8 +15,6 @@ namespace casty::detail {
 
 namespace {
 
-constexpr duration level_pause = duration::milliseconds(5);
-constexpr duration level_timeout = duration::seconds(10);
 constexpr duration erasure_permission_timeout = duration::seconds(2);  // commands wait meanwhile
 
 // Due times are rounded up, and the result is not.
@@ -188,23 +186,12 @@ wall_ms entity_messages::unannounced_time() const noexcept {
 }
 
 bool entity_messages::needs_preparation() const {
-  return !state_.unwritten.empty() && (!waker_->has_level() || unannounced_time() != never_due);
+  return !state_.unwritten.empty() && unannounced_time() != never_due;
 }
 
 task<wake_grant> entity_messages::prepare() {
-  for (duration waited; !waker_->has_level(); waited = waited + level_pause) {
-    if (waited >= level_timeout) {
-      co_return refusal<wake_grant>(
-          {errc::unavailable, "the cluster has not agreed on the use of casty 0.4"});
-    }
-    auto pause = sleeping(log_->actor(), level_pause);
-    co_await pause;
-  }
   const wall_ms made_at = std::max(waker_->now(), latest_interval_start(state_.unwritten));
   const wall_ms due = unannounced_time();
-  if (due == never_due) {
-    co_return wake_grant();
-  }
   const bool has_deliveries = needs_ticket();
   auto announcing = ask_journal<wake_grant>(log_->actor(), [&](reply_to<wake_grant> done) {
     waker_->shard()->announce(self_of(log_->actor()),

@@ -84,7 +84,7 @@ class entity_messages {
 
   // A write.
   [[nodiscard]] bool needs_preparation() const;
-  /// Announces the write. The grant has its epoch.
+  /// Announces a write that `needs_preparation`. The grant has its epoch.
   [[nodiscard]] task<wake_grant> prepare();
   /// Appends the unwritten records.
   void seal(std::vector<stored_value>& events);

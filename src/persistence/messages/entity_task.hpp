@@ -20,7 +20,7 @@ struct delivery_task {
 
   received_mark mark = {};
   stored_message message = {};
-  wall_ms added_at = 0;  // to the outbox; 0: unknown, because release 0.4 does not send it
+  wall_ms added_at = 0;  // to the outbox; 0: it was stored without that time
 };
 
 /// The receiver has applied a delivery of this entity.

@@ -168,15 +168,6 @@ const message_limits& entity_waker::limits() const noexcept {
   return shard() == nullptr ? defaults : shard()->limits();
 }
 
-// A descendant has a timer, but its records are in the storage of a shard.
-bool entity_waker::has_level() const {
-  return log_->wakes() == nullptr || log_->wakes()->require_level();
-}
-
-std::string entity_waker::level_obstacle() const {
-  return has_level() ? std::string() : log_->wakes()->level_obstacle();
-}
-
 wall_ms entity_waker::next_work() const noexcept {
   const wall_ms due = records_->earliest_reminder();
   const bool waits = log_->is_frozen() || !erasure_obstacle_.empty();

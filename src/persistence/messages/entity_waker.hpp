@@ -38,10 +38,6 @@ class entity_waker {
   virtual ~entity_waker() = default;
 
   [[nodiscard]] wall_ms now() const noexcept { return whole_ms(wall_time_of(log_->actor())); }
-  /// See `wake_host::require_level`. True if the events are outside of the cluster's storage.
-  [[nodiscard]] bool has_level() const;
-  /// Empty if the level is only a matter of time.
-  [[nodiscard]] std::string level_obstacle() const;
   [[nodiscard]] virtual wall_ms next_work() const noexcept;
   /// Null unless the actor is an entity of a shard.
   [[nodiscard]] virtual const wake_host* shard() const noexcept { return nullptr; }

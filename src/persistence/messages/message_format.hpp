@@ -95,7 +95,7 @@ struct received_mark {
 /// An entity stores it before a stored message that may have crashed the former owner of its shard,
 /// and removes it with the result. So a note that a later process finds shows another crash.
 ///
-/// It is stored as a reminder that is never due, which release 0.4 can keep.
+/// It is stored as a reminder that is never due.
 struct attempt_note {
   static constexpr fixed_name stored_name{"casty.note"};
 

@@ -11,7 +11,7 @@ void message_records::end_reminder(const std::string& key) {
   notes_.erase(key);
 }
 
-// After a rollback, release 0.4 may have left a note of an earlier reminder.
+// Data that release 0.4 has changed may have the note of an earlier reminder with the same key.
 wall_ms message_records::held_until(const stored_reminder& reminder) const {
   if (notes_.empty()) {
     return 0;

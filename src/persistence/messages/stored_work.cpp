@@ -21,7 +21,7 @@ namespace casty::detail {
 
 namespace {
 
-// A delivery of release 0.4 lacks its time. It counts as old for so long after a failure.
+// A delivery that was stored without its time counts as old for so long after a failure.
 constexpr wall_ms care_for_unknown_age = 60'000;
 
 class stash_refusal {

@@ -107,12 +107,6 @@ class wake_host {
   /// A random number, which is the same until this process ends. It is not 0.
   [[nodiscard]] virtual std::uint64_t process() const noexcept = 0;
   [[nodiscard]] virtual const message_limits& limits() const noexcept = 0;
-  /// Whether the cluster refuses the releases that cannot read stored messages. Proposes that.
-  [[nodiscard]] virtual bool require_level() const = 0;
-  /// The reason why a member blocks that proposal, with the remedy, or an empty text.
-  [[nodiscard]] virtual std::string level_obstacle() const = 0;
-  /// A new cluster has found keys of callers, which release 0.4 cannot read.
-  virtual void require_level_of_keys() const = 0;
 
   virtual void announce(const actor_handle& entity, announcement&& announced) const = 0;
   /// The entity has recovered with work. A list that has lost its entry wakes it.

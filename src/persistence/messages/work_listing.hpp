@@ -48,7 +48,7 @@ struct work_listing {
   bool is_blank = false;                 // see `messages_record`
   shown_value state = {};                // without a name if it is not serializable
   std::vector<shown_value> events = {};  // the last ones of the user
-  /// For each event, as by `seconds_of`. An owner with release 0.5 sends none.
+  /// For each event, as by `seconds_of`.
   std::vector<std::int64_t> event_times = {};
 };
 

@@ -1,8 +1,8 @@
 /// @file
 /// The table `notes`: see `stream_source::note`.
 ///
-/// They are not plain snapshots, because a damaged file with plain rows is never rebuilt. Earlier
-/// releases ignore the table, and a rebuilt file lacks it.
+/// They are not plain snapshots, because a damaged file with plain rows is never rebuilt. A rebuilt
+/// file lacks the table.
 #pragma once
 
 #include <map>

@@ -12,8 +12,8 @@ namespace casty::sqlite {
 /// If a disk drops a write, an old row remains, and its own checksum is right. So this table has
 /// the sum of the checksums of a stream's rows in `stream_entities`.
 ///
-/// Earlier releases do not update the sum, but they change these rows only when the indexed
-/// position of the stream grows. So a sum counts only for the position at which it was stored.
+/// An earlier release may have changed these rows without the sum, but only when the indexed
+/// position of the stream grew. So a sum counts only for the position at which it was stored.
 ///
 /// @thread  One at a time.
 class index_sums {

@@ -138,7 +138,7 @@ void stream_entities::add_snapshot(entity_row& entity, const record_head& snapsh
 // A run that still has events keeps the places of its deleted ones.
 //
 // An interrupted deletion leaves the rows as a deletion of fewer events would, and its record stays
-// unindexed. So earlier releases complete it, too, before they reply to a query.
+// unindexed. So it is completed before the next reply to a query.
 bool stream_entities::add_deletion(named_row& entity, const record_head& deletion) {
   entity_row& row = entity.row;
   if (deletion.number < row.deletion.sequence) {

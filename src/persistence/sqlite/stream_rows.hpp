@@ -94,8 +94,8 @@ struct details_row {
   std::int64_t store = 0;  // the id of its row
   std::string details = {};
 };
-/// Stored data contains the index of the alternative. Release 0.3 refuses those after `erased_row`,
-/// so each is wrapped in the name of a store without shards, which that release never opens.
+/// Stored data contains the index of the alternative. Each one after `erased_row` is wrapped in
+/// the name of a store without shards.
 using catalog_row =
     std::variant<stored_type, store_row, copy_row, erased_row, history_row, details_row>;
 void encode(wire::byte_buffer& to, const catalog_row& row);

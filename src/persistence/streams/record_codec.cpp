@@ -15,8 +15,8 @@ constexpr std::int64_t seconds_before_2020 = 1'577'836'800;
 
 }  // namespace
 
-// Releases before 0.6 take the number for `keep`. They write 0 for events, and copy any other value
-// without using it. So the copies of a stream stay equal, whichever release stores them.
+// A record of events has its commit time in the place of `keep`. The number is 0 if the events were
+// stored without a time.
 std::uint32_t kind_fields::encode(const stream_record& record) noexcept {
   if (record.kind != record_kind::events || record.values.empty()) {
     return record.keep;

@@ -105,7 +105,7 @@ struct store_list {
   std::uint64_t version = 0;          // grows, also from one cluster to the next
   std::vector<store_id> stores = {};  // all stores at that version
   std::vector<store_id> added = {};   // while the cluster had shards without an in-sync set
-  std::string details = {};           // bytes of the replicator, which release 0.3 ignores
+  std::string details = {};           // bytes of the replicator
 
   friend bool operator==(const store_list&, const store_list&) = default;
 };

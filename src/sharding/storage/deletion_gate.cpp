@@ -25,7 +25,7 @@ namespace casty::sharding {
 namespace {
 
 constexpr detail::retry_pauses round_pauses{duration::milliseconds(50), duration::seconds(1)};
-// A projection of release 0.4, or one with its own offset, may pass a marker without storing it.
+// A projection with its own offset may pass a marker without storing it.
 constexpr detail::retry_pauses marker_pauses{duration::seconds(4), duration::seconds(60)};
 constexpr duration marker_interval = duration::seconds(1);  // an erasure does not wait for it
 constexpr duration erasure_wait_max = duration::seconds(10);

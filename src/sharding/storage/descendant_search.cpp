@@ -41,29 +41,18 @@ task<bool> has_events_in_stream(detail::cell* self, journal stream, std::string 
 
 }  // namespace
 
-task<bool> belongs_in_stream(const detail::entity_log& descendant, const shard_storage& storage,
-                             journal stream) {
-  using replication::descendant_place;
+task<bool> belongs_in_stream(const detail::entity_log& descendant, journal stream) {
   detail::cell* const self = descendant.actor();
   const detail::journal_use use{descendant.id(), 0, "looking for the events"};
   auto loading = begin_load(self, descendant.named_journal(), descendant.id(), 0, 1).outcome();
   result<event_page> plain = co_await loading;
-  const bool has_plain_events = detail::settled_reply(std::move(plain), use).last != 0;
-  while (!has_plain_events) {
-    const descendant_place place = storage.place_of_descendant(descendant.named_journal(), true);
-    if (place == descendant_place::stream) {
-      co_return true;
-    }
-    if (place == descendant_place::older_member) {
-      break;
-    }
-    auto pause = detail::sleeping(self, descendant_pause);
-    co_await pause;
+  if (detail::settled_reply(std::move(plain), use).last == 0) {
+    co_return true;
   }
-  // Another node may have used the stream, or an earlier cluster that had the level.
+  // Another node may have used the stream.
   auto searching = has_events_in_stream(self, std::move(stream), descendant.id());
   const bool is_in_stream = co_await searching;
-  if (is_in_stream && has_plain_events) {
+  if (is_in_stream) {
     throw error(errc::conflict,
                 "'" + descendant.id() +
                     "' has replicated events, and unreplicated ones in the journal of this node; "
@@ -71,19 +60,14 @@ task<bool> belongs_in_stream(const detail::entity_log& descendant, const shard_s
                     "node, and restart it with a new journal; keep the old journal, which has the "
                     "only copy of the unreplicated events");
   }
-  if (is_in_stream) {
-    co_return true;
-  }
   logger(detail::system_of(self))
       .error(
           "the events of a descendant of a replicated entity stay on this node when its shard "
           "moves",
           {{"entity", descendant.id()},
-           {"reason", has_plain_events
-                          ? "the local journal has unreplicated events of it; copy its state to a "
-                            "descendant with another entity_id"
-                          : "a member runs release 0.3, or has level_max = 6; update all nodes, "
-                            "and raise that key"}});
+           {"reason",
+            "the local journal has unreplicated events of it; copy its state to a descendant with "
+            "another entity_id"}});
   co_return false;
 }
 

@@ -75,7 +75,6 @@ std::span<const claim> successors_of(std::span<const claim> claims, const cluste
   return {std::ranges::find_if(claims, has_taken_over), claims.end()};
 }
 
-// A member of an earlier release cannot read `raise_epochs`. Then the epochs of the clock count.
 claim_step next_step(std::span<const claim> claims, const claim_request& request) {
   using enum claim_step::action;
   const claim* const own = claim_of(claims, request.self.cluster_id);
@@ -86,16 +85,7 @@ claim_step next_step(std::span<const claim> claims, const claim_request& request
   if (own == nullptr) {
     return {.next = refuse};
   }
-  const bool needs_raise = request.epoch < own->floor;
-  if (needs_raise || request.is_refused) {
-    if (request.self.levels == cluster::member_levels::unknown) {
-      return {.next = wait};
-    }
-    if (request.self.levels == cluster::member_levels::too_low) {
-      return {.next = request.is_refused ? refuse : admit};
-    }
-  }
-  if (needs_raise) {
+  if (request.epoch < own->floor) {
     return {.next = raise, .floor = own->floor};
   }
   if (!request.is_refused && request.epoch + ceiling_margin < own->ceiling) {

@@ -55,7 +55,7 @@ struct claim_step {
   enum class action : std::uint8_t {
     admit,
     raise,   // the epochs of the cluster to `floor`, then ask again
-    wait,    // for the levels of the members
+    wait,    // for the gossip about a pinned file; only the keeper chooses this step
     append,  // with a valid member lease, directly after loading the claims; then ask again
     refuse,
   };

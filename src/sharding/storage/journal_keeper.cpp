@@ -34,8 +34,8 @@ constexpr duration watch_interval = duration::seconds(5);  // see `keeper_settin
 constexpr duration mismatch_interval = duration::seconds(5);
 // Hosts whose program does not set `sharding_options::journal` publish nothing in this time.
 constexpr duration record_timeout = duration::seconds(2);
-// Members that have failed, or run an earlier release, never send the awaited records.
-constexpr duration pinned_gossip_timeout = duration::seconds(2);
+// Members that have failed never send the awaited records.
+constexpr duration gossip_timeout = duration::seconds(2);
 
 // Handles one request at a time. While it waits, all later requests would wait for the same.
 class keeper {
@@ -99,11 +99,12 @@ class keeper {
     checks_.reset();
     database_.end_wait();
     hosts_seen_at_.reset();
+    records_awaited_since_.reset();
     is_loaded_ = false;
     const admission decided = co_await decide(store, nullptr, 0);
     if (decided.status.failed() || reported_.successor != 0) {
       review_after(successor_interval);
-    } else if (settings_.services->journals.self().levels == cluster::member_levels::sufficient) {
+    } else {
       shards().raise_epochs(settings_.type,
                             decided.floors.newest);  // running entities then recover
     }
@@ -157,8 +158,7 @@ class keeper {
       }
       const bool awaits_records = settings_.is_pinned_file && awaits_pinned_gossip(request.self);
       const claim_step step = awaits_records ? claim_step{wait} : next_step(claims_, request);
-      if (step.next == admit ||
-          (token == nullptr && !awaits_records && (step.next == raise || step.next == wait))) {
+      if (step.next == admit || (token == nullptr && step.next == raise)) {
         const auto first = std::ranges::find(claims_, request.self.cluster_id, &claim::cluster_id);
         co_return admission{.epoch = request.epoch, .floors = {first->floor, step.floor}};
       }
@@ -214,9 +214,9 @@ class keeper {
   [[nodiscard]] bool awaits_pinned_gossip(const cluster::claimant& self) {
     const cluster::node_journals& journals = settings_.services->journals;
     if (std::exchange(gossiping_member_, self.member) != self.member) {
-      gossip_deadline_ = now() + pinned_gossip_timeout;
+      gossip_deadline_ = now() + gossip_timeout;
     }
-    if (now() >= gossip_deadline_ || self.levels == cluster::member_levels::too_low) {
+    if (now() >= gossip_deadline_) {
       return false;
     }
     return claims_.empty() ? !journals.has_all_records()
@@ -354,7 +354,6 @@ class keeper {
   // The first host claims the journal. Each later one must find the id of that claim.
   task<void> seek_hosting(const journal& store) {
     const cluster::type_hosts hosts = settings_.services->journals.hosts_of(settings_.type);
-    const cluster::claimant self = settings_.services->journals.self();
     if (!hosts.is_user) {
       co_return;
     }
@@ -371,11 +370,11 @@ class keeper {
       }
     } else if (missing_id_ != 0) {
       co_return;  // the hosts with the other journal may return
-    } else if (!hosts.has_hosts && self.levels != cluster::member_levels::unknown) {
+    } else if (!hosts.has_hosts && !awaits_member_records()) {
       auto checking = is_unoccupied(store);
       const bool may_host = co_await checking;
       if (may_host) {
-        shards().host(settings_.type, self.levels == cluster::member_levels::sufficient);
+        shards().host(settings_.type, true);
       }
     } else if (hosts.has_hosts && !hosts.has_checked_host) {
       hosts_seen_at_ = hosts_seen_at_.value_or(now());
@@ -383,6 +382,17 @@ class keeper {
         shards().host(settings_.type, false);
       }
     }
+  }
+
+  // Another member may have `awaits_import`. Without its record, the first host would serve empty
+  // entities.
+  [[nodiscard]] bool awaits_member_records() {
+    if (settings_.services->journals.has_all_records()) {
+      records_awaited_since_.reset();
+      return false;
+    }
+    records_awaited_since_ = records_awaited_since_.value_or(now());
+    return now() - *records_awaited_since_ < gossip_timeout;
   }
 
   // If the claims are unreadable, the entities report that when they start.
@@ -419,8 +429,7 @@ class keeper {
       return database_.refusal();
     }
     if (reported_.successor == 0) {
-      return "the journal has later epochs than this cluster, which cannot raise its own; update "
-             "casty on all members";
+      return "the journal has later epochs than this cluster, which cannot raise its own that high";
     }
     return "the cluster " + std::to_string(claims_.back().cluster_id) +
            " has taken over the journal; if it is gone, run: casty cluster claim " + settings_.type;
@@ -482,6 +491,7 @@ class keeper {
 
   detail::retry_schedule checks_{poll_pauses};
   std::optional<duration> hosts_seen_at_;
+  std::optional<duration> records_awaited_since_;
   std::uint64_t missing_id_ = 0;  // of the hosts, which this journal lacks
   std::string mismatch_;
 

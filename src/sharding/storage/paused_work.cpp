@@ -1,19 +1,10 @@
 #include "sharding/storage/paused_work.hpp"
 
 #include <algorithm>
-#include <string>
 
 #include "sharding/storage/shard_access.hpp"
 
 namespace casty::sharding {
-
-void check_members_can_pause(cluster::node_shards& shards) {
-  const std::string older = shards.permission_for(cluster::features::paused_imports).member;
-  if (!older.empty()) {
-    throw error(errc::unavailable,
-                older + " runs a release that ignores --paused; update all nodes to casty 0.6");
-  }
-}
 
 void pause_before_opening(const storage_layout& layout, part_status& status) noexcept {
   const bool opens = status.is_importing || (!status.is_released && !layout.is_in_memory);

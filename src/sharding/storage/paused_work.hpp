@@ -10,8 +10,6 @@ inline constexpr const char* paused_import_note =
     "Reminders, deliveries, calls and projections are paused, also after a restart. To start "
     "them, run casty cluster resume.";
 
-/// @throws  `casty::error` with unavailable if a member would ignore the pause.
-void check_members_can_pause(cluster::node_shards& shards);
 /// Call it before an import opens the part. A part that is open already stays as it is, so that a
 /// repeated import does not undo a `resume`.
 void pause_before_opening(const storage_layout& layout, part_status& status) noexcept;

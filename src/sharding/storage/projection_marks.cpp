@@ -27,7 +27,7 @@ task<void> projection_marks::save_list(const projection_list& list, std::uint64_
                         {number, stored_value::of(list)}, 1);
 }
 
-// Release 0.4 decodes each event with the prefix of a status. Other nodes may add markers, too.
+// A marker is an event with an empty status. Other nodes may add markers, too.
 task<std::uint64_t> projection_marks::add_marker() const {
   const std::string entity = layout_->marker_entity(part_);
   auto loading = reply_of_journal(begin_load(self_, store_, entity, 0, 1));

@@ -29,7 +29,7 @@ struct offset_state {
   std::uint64_t import_id = 0;
   std::uint64_t loss_epoch = 0;
   std::uint64_t marker = 0;      // see projection_marks.hpp
-  std::uint64_t last_event = 0;  // see `handled_events`; release 0.5 skips it
+  std::uint64_t last_event = 0;  // see `handled_events`
 };
 
 /// The events up to a position are handled, and their results are durable.

@@ -296,11 +296,10 @@ task<const detail::log_place*> shard_access::log_of_descendant(
     const detail::entity_log& log) const {
   const journal& named = log.named_journal();
   type_->note_descendant(named);
-  if (type_->shards().place_of_descendant(named, false) ==
-      replication::descendant_place::own_journal) {
+  if (!type_->shards().replicates_descendant(named)) {
     co_return store_ && &**store_ == &*named ? &descendants_place_ : nullptr;
   }
-  auto searching = belongs_in_stream(log, type_->shards(), *store());
+  auto searching = belongs_in_stream(log, *store());
   const bool is_in_stream = co_await searching;
   co_return is_in_stream ? stream_place_.get() : nullptr;
 }

@@ -63,10 +63,6 @@ class shared_storage : public shard_storage {
   [[nodiscard]] bool binds_to_shards(const journal& /*own*/) const override {
     return !type_.pinned_to.empty();
   }
-  [[nodiscard]] replication::descendant_place place_of_descendant(
-      const journal& /*own*/, bool /*requires_level*/) const override {
-    return replication::descendant_place::own_journal;
-  }
   void read(std::uint32_t /*shard*/, std::uint64_t /*previous*/, std::size_t /*count_max*/,
             const reply_to<event_stream_page>& done) const override {
     done.tell(detail::refusal<event_stream_page>(
@@ -146,9 +142,8 @@ class replicated_storage final : public shared_storage {
   [[nodiscard]] bool may_lose_commits() const noexcept override {
     return streams_.may_lose_commits();
   }
-  [[nodiscard]] replication::descendant_place place_of_descendant(
-      const journal& own, bool requires_level) const override {
-    return streams_.place_of_descendant(own, requires_level);
+  [[nodiscard]] bool replicates_descendant(const journal& own) const override {
+    return streams_.replicates_descendant(own);
   }
   void read(std::uint32_t shard, std::uint64_t previous, std::size_t count_max,
             const reply_to<event_stream_page>& done) const override {

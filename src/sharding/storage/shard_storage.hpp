@@ -65,8 +65,7 @@ class shard_storage {
   /// See `wake_host`.
   [[nodiscard]] virtual bool may_lose_commits() const noexcept { return false; }
   /// As in `replicated_type`.
-  [[nodiscard]] virtual replication::descendant_place place_of_descendant(
-      const journal& own, bool requires_level) const = 0;
+  [[nodiscard]] virtual bool replicates_descendant(const journal& /*own*/) const { return false; }
   /// See `sharded_ref::events_of`.
   virtual void read(std::uint32_t shard, std::uint64_t previous, std::size_t count_max,
                     const reply_to<event_stream_page>& done) const = 0;

@@ -111,7 +111,7 @@ struct part_status {
   std::string id_characters = {};  // of all imported ids; a new separator needs another one
   std::uint32_t former_parts = 0;  // of the type, before the import
   bool lacks_events = false;       // entities of the type had deleted some before the export
-  bool is_paused = false;          // see `import_options`; release 0.5 ignores it
+  bool is_paused = false;          // see `import_options`
 
   friend bool operator==(const part_status&, const part_status&) = default;
 };

@@ -85,18 +85,6 @@ const detail::message_limits& shard_wakes::limits() const noexcept {
 
 void shard_wakes::count_hold() const noexcept { ++type_->limits().meter().held_messages; }
 
-bool shard_wakes::require_level() const {
-  return type_->services().shards.require_level(cluster::features::stored_messages);
-}
-
-void shard_wakes::require_level_of_keys() const {
-  (void)type_->services().shards.require_level(cluster::features::callers_keys);
-}
-
-std::string shard_wakes::level_obstacle() const {
-  return type_->services().shards.permission_for(cluster::features::stored_messages).obstacle;
-}
-
 void shard_wakes::announce(const actor_handle& entity, detail::announcement&& announced) const {
   tell_list<work_announced>(shard_actor_, entity, std::move(announced));
 }

@@ -36,9 +36,6 @@ class shard_wakes final : public detail::wake_host {
   [[nodiscard]] bool has_peers() const override;
   [[nodiscard]] std::uint64_t process() const noexcept override;
   [[nodiscard]] const detail::message_limits& limits() const noexcept override;
-  [[nodiscard]] bool require_level() const override;
-  [[nodiscard]] std::string level_obstacle() const override;
-  void require_level_of_keys() const override;
   void announce(const detail::actor_handle& entity,
                 detail::announcement&& announced) const override;
   void found_work(const detail::actor_handle& entity) const override;

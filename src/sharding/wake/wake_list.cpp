@@ -226,16 +226,15 @@ class wake_list {
   }
   [[nodiscard]] bool may_wake() const {
     return log_.is_current() && is_only_owner() && !token_->is_closing &&
-           !access().has(storage_limit::closed | storage_limit::paused) &&
-           access().wakes().require_level();
+           !access().has(storage_limit::closed | storage_limit::paused);
   }
 
   [[nodiscard]] bool is_wake_up_due() const {
     return entries_.next_wake_up() <= now() && may_wake();
   }
 
-  // Of a write that no announcement waits for. Release 0.5 leaves a growing list scattered, and
-  // that list may never change again.
+  // Of a write that no announcement waits for. A list that release 0.5 has stored may be
+  // scattered, and may never change again.
   [[nodiscard]] duration next_write() const {
     if (entries_.has_changes()) {
       return writes_at_;

@@ -25,7 +25,7 @@ std::string text_of_failed_order(errc failure) {
     case errc::start_failed:
       return "the entity cannot start; see the log of its owner, and: casty journal events ID";
     case errc::schema_mismatch:
-      return "the owner runs casty 0.4, or cannot read the events of the entity";
+      return "the owner cannot read the events of the entity";
     case errc::bad_argument:
       return "the id of a singleton is the name of its type";
     case errc::timeout:
@@ -87,9 +87,6 @@ detail::send_report report_of_message(const result<detail::call_result>& reply) 
       return {"refused", text_of_failed_order(failure)};
     }
     return {"unknown", "the entity has not replied (" + std::string(to_string(failure)) + ')'};
-  }
-  if (reply->failure == errc::bad_argument) {
-    return {"refused", "the owner of the entity runs casty 0.5; update all nodes"};
   }
   if (reply->failure != errc{}) {
     return {"refused", reply->reason};

@@ -189,19 +189,6 @@ TEST_CASE("persistence/detail/key_records: an erasure keeps only the hash, and a
   CHECK(t.read().cents == 0);
 }
 
-TEST_CASE("persistence/detail/key_records: the first key needs the level of this release") {
-  till_cluster t;
-  t.options.node.level_max = 7;
-  t.run([&](cluster& c) {
-    for (const unsigned node : {0U, 3U}) {
-      const auto reply = c[node].system().ask<Book>(tills["a"].once_for("key", 5s), Order{}).wait();
-      CHECK(fails_with(reply, errc::unavailable, "level_max"));
-    }
-    CHECK(t.world.runs[0] == 0);
-    CHECK(c[3].system().ask<Book>(tills["a"], Order{}).wait().has_value());
-  });
-}
-
 TEST_CASE("persistence/detail/key_records: a client can send the first key of a cluster") {
   till_cluster t;
   t.options.node.clients_may_erase = false;

@@ -237,7 +237,7 @@ def old_call_is_shown_and_dropped(service):
     await_text(lambda: service.entity("down", "--show"),
                f"{item} +payments::Charge +open ", f"last failure: {FAILURE}")
     [listed] = json.loads(service.entity("down", "--work", "--json"))["items"]
-    check(listed["state"] == "unanswered", f"scripts for release 0.5 cannot read {listed}")
+    check(listed["state"] == "unanswered", f"the open call is listed as {listed}")
     wait_until("the call is old", lambda: service.metric("call_oldest_seconds") >= 30, pause=1)
     await_text(lambda: service.casty("top"), "PROBLEM .*Charge of 'orders/down' has had no reply")
 

@@ -124,7 +124,7 @@ TEST_CASE("persistence/messages/data_orders: a failed commit is unknown, and is 
   });
 }
 
-TEST_CASE("persistence/messages/data_orders: a type of the older form refuses JSON") {
+TEST_CASE("persistence/messages/data_orders: a type of behaviors::sharded refuses JSON") {
   till_cluster t;
   t.program = [](casty::simulation::node& node) {
     (void)node.system().spawn(

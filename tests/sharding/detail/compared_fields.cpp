@@ -110,7 +110,7 @@ TEST_CASE("sharding/detail/compared_fields: the order of a hash table with refs 
   CHECK(key_of(rising).fields == key_of(falling).fields);
 }
 
-TEST_CASE("sharding/detail/compared_fields: a key has the hash of release 0.5, or another schema") {
+TEST_CASE("sharding/detail/compared_fields: data beside a ref gives a key another schema") {
   const support::tills::till_kit t;
   const listener_ref ref = new_listener(t.kit.system());
   casty::wire::byte_buffer topic;

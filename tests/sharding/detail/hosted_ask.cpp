@@ -268,7 +268,7 @@ TEST_CASE("sharding/detail/hosted_ask: asks and tells keep their order while the
   });
 }
 
-TEST_CASE("sharding/detail/hosted_ask: a failed host leaves a type of the older form plain") {
+TEST_CASE("sharding/detail/hosted_ask: a failed host leaves a type of behaviors::sharded plain") {
   const auto scenario = [](simulation::cluster& c, Refs& /*refs*/) {
     const auto without_events = [](const std::string& /*id*/) {
       return behaviors::receive<Counter>([](const Add& /*m*/) { return 7; },

@@ -7,7 +7,6 @@
 
 namespace journal_claims_test {
 
-using casty::cluster::member_levels;
 using casty::sharding::claim;
 using casty::sharding::claim_request;
 using casty::sharding::claim_step;
@@ -19,7 +18,7 @@ constexpr claim own{.cluster_id = 1, .origin = 1, .floor = 100'000, .ceiling = 2
 constexpr claim later{.cluster_id = 9, .origin = 9, .floor = 200'000, .ceiling = 300'000};
 
 claim_request at_epoch(std::uint64_t epoch, bool is_refused = false) {
-  return {.self = {.member = 1, .cluster_id = 1, .origin = 1, .levels = member_levels::sufficient},
+  return {.self = {.member = 1, .cluster_id = 1, .origin = 1},
           .epoch = epoch,
           .is_refused = is_refused,
           .new_journal_id = 5};
@@ -73,19 +72,6 @@ TEST_CASE("sharding/storage/journal_claims: a cluster that was taken over makes 
   const std::vector claims{claim{.cluster_id = 2, .origin = 1, .take_overs = 1, .ceiling = 500}};
 
   CHECK(next_step(claims, at_epoch(10)).next == refuse);
-}
-
-TEST_CASE("sharding/storage/journal_claims: a member of an earlier release prevents each raise") {
-  const std::vector claims{earlier, own};
-  claim_request request = at_epoch(10);
-
-  request.self.levels = member_levels::unknown;
-  CHECK(next_step(claims, request).next == wait);
-  request.self.levels = member_levels::too_low;
-  CHECK(next_step(claims, request).next == admit);
-  CHECK(next_step(claims, request).floor == 0);
-  request.is_refused = true;
-  CHECK(next_step(claims, request).next == refuse);
 }
 
 TEST_CASE("sharding/storage/journal_claims: no claim begins above the greatest epoch") {

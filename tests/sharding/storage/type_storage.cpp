@@ -80,7 +80,6 @@ TEST_CASE("sharding/storage/type_storage: pinned shards wait for their file, unl
   (void)simulation::run(options, program, scenario);
 }
 
-// With a replicated type, the levels of the members are known before their records have arrived.
 TEST_CASE("sharding/storage/type_storage: pinned shards refuse the empty disk after a power cut") {
   for (std::uint64_t seed = 1; seed <= 12; ++seed) {
     CAPTURE(seed);

@@ -7,7 +7,6 @@
 
 #include <doctest/doctest.h>
 
-#include "cluster/services/node_services.hpp"
 #include "support/messages_scenarios.hpp"
 
 namespace {
@@ -250,22 +249,18 @@ TEST_CASE("sharding/wake/wake_list: nodes with open work terminate promptly, and
   });
 }
 
-TEST_CASE("sharding/wake/wake_list: only the first use raises the level, and stores new events") {
+TEST_CASE("sharding/wake/wake_list: only the first use stores new events") {
   with_each_bank({.snapshots = {.events = 2}}, [](bank& all) {
-    const auto& shards = casty::detail::cluster_services_of(all.c[0].system()).shards;
     const auto shard = all.journals.shard_of(first);
     const std::string layout =
         "casty.wake/" + std::string(all.c[0].system().name()) + "/accounts:num_shards";
-    const auto level = shards.required_level();
 
     all.perform(first, {{action::notice}, {action::cancel}, {action::cancel}, {action::cancel}});
 
     CHECK(all.after(15s, first).sequence == 3);
     CHECK(all.journals.lists.at(shard).sequence == 0);
     CHECK(all.journals.load(shard, layout).last == 0);
-    CHECK(shards.required_level() == level);
     all.perform(first, {{action::once, "key", 1}});
-    CHECK(shards.required_level() > level);
     CHECK((all.journals.load(shard, layout).last == 0) ==
           (all.seen.program.kind == storage::replicated));
   });

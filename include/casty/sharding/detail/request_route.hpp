@@ -75,9 +75,9 @@ void start_named_request(system_services* system, const named_type& type,
 
 /// Completes a key. The hash ignores refs, and the order of hash tables.
 ///
-/// Release 0.5 leaves out a whole field if it contains a ref, and so computes another hash. Such a
-/// message gets another `schema` here: entities of both releases compare the hashes only between
-/// equal schemas, so a retry through the other release still gets the stored reply.
+/// A message with data beside the refs of a field gets another `schema`, because its stored keys
+/// may have a hash without that field. An entity compares the hashes only between equal schemas, so
+/// a retry of such a key still gets the stored reply.
 template <class Message>
 [[nodiscard]] request_key with_fields(request_key key, const Message& request) {
   wire::byte_buffer bytes;
