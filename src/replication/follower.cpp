@@ -27,9 +27,7 @@ void follower::set_required(bool is_required) noexcept {
 }
 
 void follower::interrupt() noexcept {
-  if (step_ != step::diverged) {
-    step_ = step::interrupted;
-  }
+  step_ = step::interrupted;
   is_joining_ = false;
   is_reading_ = false;
   is_trailing_ = false;
@@ -84,7 +82,6 @@ bool follower::may_join() const {
   return is_needed_ || (!context_->is_slow(member_) && !peer().replies.is_on_trial(context_->tick));
 }
 
-// Until the release of the peer is known, so is not whether it takes pieces.
 bool follower::wants_page(const stream_tail& tail, bool is_tick) const {
   if (is_reading_ || pages_ == pages_max) {
     return false;
@@ -92,10 +89,7 @@ bool follower::wants_page(const stream_tail& tail, bool is_tick) const {
   if (is_awaited()) {
     return !is_in_lane();
   }
-  if (is_trailing_) {
-    return page_ends_.empty() && (may_join() || (is_tick && sent_ < tail.end()));
-  }
-  return context_->record_of(member_) != nullptr || has(context_->view->old_members, member_);
+  return !is_trailing_ || (page_ends_.empty() && (may_join() || (is_tick && sent_ < tail.end())));
 }
 
 void follower::request_page() {
@@ -155,7 +149,7 @@ void follower::send_records(streams::record_list records, std::uint64_t end,
                             stream_position confirmed) {
   append_records append{std::exchange(sent_, end), end, confirmed, std::move(records)};
   sent_confirmed_ = confirmed;
-  if (is_in_lane() || (!is_awaited() && context_->record_of(member_) != nullptr)) {
+  if (is_in_lane() || !is_awaited()) {
     lane_end_ = peer().pages.push({stream_.shard, stream_.epoch, round_, std::move(append)});
   } else {
     context_->out.send({member_, {stream_.shard, stream_.epoch, round_, std::move(append)}});

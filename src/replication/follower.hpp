@@ -2,8 +2,7 @@
 /// A primary's record of one other copy: it brings the copy into step, and sends it the stream.
 ///
 ///     beginning --appended--> copying --reaches the tail--> streaming
-///         |                   (pages from the store)        (records from the tail)
-///         +--diverged--> diverged
+///                             (pages from the store)        (records from the tail)
 ///
 /// A lost note leads to a new round, which begins again. A streaming copy is always awaited, so the
 /// tail keeps all records that it lacks. A copy whose peer is on trial *trails*: it gets the last
@@ -55,7 +54,6 @@ class follower {
   void begin(std::uint64_t round, const copy_state& primary);
   void interrupt() noexcept;
   void receive(const appended& ack, std::uint64_t primary_end);
-  void receive(const diverged& /*refusal*/) noexcept { step_ = step::diverged; }
   void take_page(streams::stream_page&& page, stream_position confirmed);
   /// Sends the records that the copy lacks, or requests a page of them.
   ///
@@ -65,7 +63,7 @@ class follower {
   void tick(std::uint64_t durable);
 
  private:
-  enum class step : std::uint8_t { interrupted, beginning, copying, streaming, diverged };
+  enum class step : std::uint8_t { interrupted, beginning, copying, streaming };
 
   [[nodiscard]] std::uint64_t lag_ticks_max() const noexcept {
     return ticks_in(context_->view->lag_max);

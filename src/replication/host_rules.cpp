@@ -85,7 +85,7 @@ class host_review {
   [[nodiscard]] bool is_drained(const store_row& store) const {
     return store.is_draining && !has(view_.leaving, store.member) && !in_sets_.contains(store.id);
   }
-  // Null for a member of release 0.3, and until gossip has brought it.
+  // Null until gossip has brought it.
   [[nodiscard]] const host_list* stored_by(const store_row& store) const {
     const auto found = view_.records.find(store.member);
     return found == view_.records.end() || found->second->store != store.id ? nullptr
@@ -162,9 +162,8 @@ class host_review {
     for (listed_host& host : list_.hosts) {
       const auto has_stored = [&](const store_row& each) {
         const host_list* const stored = stored_by(each);
-        return is_established(*find_host(list_, each.address)) &&
-               (stored == nullptr ? has(view_.old_members, each.member)
-                                  : find_host(*stored, host.address) != nullptr);
+        return is_established(*find_host(list_, each.address)) && stored != nullptr &&
+               find_host(*stored, host.address) != nullptr;
       };
       if (host.status == host_status::listed && present_at(view_, host.address) != nullptr &&
           std::ranges::count_if(view_.stores, has_stored) >= needed) {
@@ -206,8 +205,7 @@ class host_review {
         const host_list* const stored = stored_by(each);
         const listed_host* const known =
             stored == nullptr ? nullptr : find_host(*stored, host.address);
-        return stored == nullptr ? !has(view_.old_members, each.member)
-                                 : known != nullptr && is_established(*known);
+        return stored == nullptr || (known != nullptr && is_established(*known));
       };
       return !is_established(host) && !is_in_view(host) &&
              std::ranges::none_of(view_.stores, may_admit);

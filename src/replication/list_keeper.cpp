@@ -53,7 +53,7 @@ void list_keeper::store_failed(bool stays_closed) {
   publish();
 }
 
-// Primaries of release 0.3 obey the floor, too, because it is announced as `min_acks`.
+// The floor is announced as `min_acks`, so that the primaries on all nodes obey it.
 void list_keeper::announce(bool is_opened) {
   cluster::replication_rules rules = rules_;
   if (!rules.min_acks && settings_.wants_floor && context_->hosts.has_floor()) {

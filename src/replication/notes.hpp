@@ -20,8 +20,8 @@ namespace casty::replication {
 
 /// Fences the copy, which replies with a `state_report`.
 struct state_request {};
-/// Begins a round: the copy removes the records that the primary lacks, and replies with `appended`
-/// or `diverged`.
+/// Begins a round: the copy removes the records that the primary lacks, and replies with
+/// `appended`.
 struct begin_round {
   copy_state primary = {};
 };
@@ -48,7 +48,7 @@ struct appended {
 };
 /// The copy has missed a note, and needs a new round.
 struct out_of_step {};
-/// The copy has confirmed records that the primary lacks. Only release 0.3 sends it.
+/// No node sends it. It keeps the numbers of the later alternatives in `note_body`.
 struct diverged {};
 /// The copy is not in the in-sync set. The primary may reply with `erase_copy`.
 struct copy_offer {};
@@ -63,7 +63,7 @@ struct events_reply {
   event_stream_page page = {};
 };
 
-// Only to members that have a `store_record`, because release 0.3 cannot read them.
+// For the switch to another history, and for copies that catch up.
 
 /// A `state_request` for a shard that switches to another history. A store that has set this
 /// history aside makes it its copy first.

@@ -79,24 +79,17 @@ set_facts primary::facts() {
   if (std::exchange(ranks_version_, context_->choice.version()) != context_->choice.version()) {
     ranks_ = context_->choice.ranks_for(context_->type, stream_.shard);
   }
-  std::erase_if(diverged_, [this](const auto& each) {
-    return context_->member_of(each.first) != each.second;
-  });
   set_facts found{.self = context_->store,
                   .copies_wanted = std::size_t{context_->view->rules.replicas} + 1,
                   .copies_min = context_->copies_min(),
                   .ranks = ranks_,
                   .in_sync = context_->in_sync(stream_.shard),
                   .current = {context_->store}};
-  for (const auto& [store, member] : diverged_) {
-    std::erase(found.ranks.eligible, store);
-    std::erase(found.ranks.expected, store);
-  }
   for (const store_id each : found.in_sync) {
     const auto copy = followers_.find(each);
     if (context_->member_of(each) == 0) {
       found.absent.push_back(each);
-    } else if (each != context_->store && !diverged_.contains(each) &&
+    } else if (each != context_->store &&
                (copy == followers_.end() || !copy->second.is_lagging())) {
       found.current.push_back(each);
     }
@@ -264,10 +257,6 @@ void primary::receive(store_id from, const note& received) {
     } else if (!copy.is_streaming()) {
       context_->host->schedule(stream_.shard);
     }
-  } else if (const auto* const refusal = std::get_if<diverged>(&received.body)) {
-    copy.receive(*refusal);
-    diverged_[from] = copy.member();
-    review();
   } else if (std::holds_alternative<out_of_step>(received.body)) {
     copy.interrupt();
     context_->host->schedule(stream_.shard);

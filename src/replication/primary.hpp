@@ -85,7 +85,6 @@ class primary {
   write_queue writes_;
 
   std::map<store_id, follower> followers_;
-  std::map<store_id, member_id> diverged_;
   std::uint64_t last_round_ = 0;
   bool can_confirm_ = false;        // the set has its minimum, and all required stores are present
   std::vector<store_id> proposal_;  // empty: none is open

@@ -101,8 +101,7 @@ std::vector<store_id> promotion::ask(const std::vector<store_id>& stores) {
     missing.push_back(each);
     if (asked.asked_at == 0 || context_->tick >= asked.asked_at + ticks_in(ask_again_after)) {
       asked.asked_at = context_->tick;
-      const bool switches = own_->choice() != nullptr && context_->record_of(member) != nullptr &&
-                            context_->in_sync(stream_.shard).empty();
+      const bool switches = own_->choice() != nullptr && context_->in_sync(stream_.shard).empty();
       context_->out.send({member,
                           {stream_.shard, stream_.epoch, 0,
                            switches ? note_body(*own_->choice()) : state_request{}}});

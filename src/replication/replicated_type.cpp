@@ -113,11 +113,9 @@ bool replicated_type::is_journal_of_type(const journal& local) const noexcept {
   return &*local == &*store_ || (!is_durable_ && is_in_memory(*journal_access::streams_of(local)));
 }
 
-descendant_place replicated_type::place_of_descendant(const journal& own,
-                                                      bool requires_level) const {
-  using enum descendant_place;
+bool replicated_type::replicates_descendant(const journal& own) const {
   if (journal_access::streams_of(own) == nullptr) {
-    return own_journal;
+    return false;
   }
   if (!is_journal_of_type(own)) {
     if (!has_noted_local_descendant_.exchange(true)) {
@@ -126,14 +124,9 @@ descendant_place replicated_type::place_of_descendant(const journal& own,
           "sharding_options::journal",
           {{"type", type_.name}});
     }
-    return own_journal;
+    return false;
   }
-  constexpr cluster::feature used = cluster::features::replicated_descendants;
-  if (requires_level ? services_->shards.require_level(used)
-                     : services_->shards.has_level_of(used)) {
-    return stream;
-  }
-  return services_->shards.permission_for(used).member.empty() ? undecided : older_member;
+  return true;
 }
 
 void replicated_type::release(std::uint32_t shard, std::uint64_t epoch, std::uint64_t to) const {

@@ -27,13 +27,6 @@ class stream_store;
 
 namespace casty::replication {
 
-enum class descendant_place : std::uint8_t {
-  own_journal,
-  stream,
-  undecided,     // the cluster has not agreed on the level of the stream yet
-  older_member,  // it would look for the events in its local journal; or `level_max`
-};
-
 /// For each shard, the epoch in which its entities may use the stream on this node; 0: none.
 using ready_epochs = std::vector<std::atomic<std::uint64_t>>;
 
@@ -72,8 +65,8 @@ class replicated_type {
   ///
   /// @throws  `casty::error` with bad_argument if the journal would keep the events on this node.
   [[nodiscard]] bool replaces(const journal& own) const;
-  /// @param requires_level  Lets the cluster agree on the level, which ends rollbacks.
-  [[nodiscard]] descendant_place place_of_descendant(const journal& own, bool requires_level) const;
+  /// Whether the stream can replace the journal of a descendant of an entity.
+  [[nodiscard]] bool replicates_descendant(const journal& own) const;
   /// Like `shard_directory::release`, after the open writes of the shard.
   void release(std::uint32_t shard, std::uint64_t epoch, std::uint64_t to) const;
   /// Like `event_journal::read`, at the primary of the shard.

@@ -13,7 +13,7 @@ struct set_facts {
   store_id self = 0;
   std::size_t copies_wanted = 1;
   std::size_t copies_min = 1;
-  store_ranks ranks = {};              // without stores that have diverged
+  store_ranks ranks = {};
   std::vector<store_id> in_sync = {};  // as agreed, the fastest first
   /// The primary's own store, and the others that have all confirmed records and keep up.
   std::vector<store_id> current = {};

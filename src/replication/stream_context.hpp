@@ -179,7 +179,7 @@ struct stream_context {
   [[nodiscard]] std::size_t copies_min() const noexcept {
     return std::size_t{std::max(view->rules.min_acks, own_rules.min_acks).value_or(0)} + 1;
   }
-  /// Null for a member of release 0.3, and until gossip has brought it.
+  /// Null until gossip has brought it.
   [[nodiscard]] const cluster::store_record* record_of(member_id member) const noexcept {
     const auto found = view->records.find(member);
     return found == view->records.end() ? nullptr : found->second.get();

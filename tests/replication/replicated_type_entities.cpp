@@ -8,8 +8,6 @@
 
 #include "casty/persistence.hpp"
 #include "casty/sharding/sharded.hpp"
-#include "cluster/membership/levels.hpp"
-#include "cluster/services/node_services.hpp"
 #include "support/admin_request.hpp"
 #include "support/partial_copy.hpp"
 #include "support/recorded_log.hpp"
@@ -82,10 +80,6 @@ void restart(simulation::cluster& c, unsigned node) {
   c.run_for(duration::seconds(15));
 }
 
-unsigned required_level(simulation::node& node) {
-  return casty::detail::cluster_services_of(node.system()).shards.required_level();
-}
-
 void store_gaps(simulation::cluster& c, bool is_partial) {
   const auto event = [](const char* id, std::uint64_t sequence) {
     return stream_record{
@@ -114,7 +108,6 @@ TEST_CASE(
       CHECK(count("front") == round);
       CHECK(count("middle") == 1 + round);
       CHECK(count("snapshot") == 9 + round);
-      CHECK(required_level(c[0]) == 0);
     }
   });
   CHECK(log.count("continues with an earlier state") == 2);
@@ -143,7 +136,6 @@ TEST_CASE("replication/replicated_type: the events of a descendant survive each 
       c.run_for(duration::seconds(10));
       restart(c, node);
       CHECK(spawn_tallies(c[node], 2)("a") == node + 1);
-      CHECK(required_level(c[node]) == 7);
     }
   });
   CHECK(log.count("descendant") == 0);
@@ -157,7 +149,6 @@ TEST_CASE("replication/replicated_type: a descendant keeps its local events, and
     restart(c, 0);
 
     CHECK(spawn_tallies(c[0], 1)("a") == 1);
-    CHECK(required_level(c[0]) == 0);
     restart(c, 0);
     const auto count = spawn_tallies(c[0], 1, "other.db");
     CHECK(count("a") + count("b") == 0);
@@ -197,16 +188,6 @@ TEST_CASE("replication/replicated_type: local events of a descendant hide no rep
   });
   CHECK(log.count("actor failed") == 1);
   CHECK(log.count("stay on this node") == 1);
-}
-
-TEST_CASE("cluster/levels: a required level only rises, and is part of a snapshot") {
-  namespace cluster = casty::cluster;
-  cluster::cluster_state state(cluster::first_state{.cluster_id = 1, .founders = {{"a:1", 1, 1}}});
-  REQUIRE(level_of_state(cluster::cluster_state(state.snapshot())) == 4);
-
-  (void)state.apply(2, {1, 1, {cluster::require_level{7}, cluster::require_level{5}}});
-
-  CHECK(level_of_state(cluster::cluster_state(state.snapshot())) == 7);
 }
 
 }  // namespace replicated_entities_test

@@ -47,7 +47,7 @@ TEST_CASE("replication/warm_up: a copy is queried again only after a catch-up or
   CHECK(is_queried(true));
 }
 
-TEST_CASE("replication/warm_up: the flag is a last byte, which release 0.5 ignores") {
+TEST_CASE("replication/warm_up: the flag is the last byte of the store's record") {
   using casty::cluster::store_record;
   const store_record warming{.store = 7, .is_warming = true};
   const std::string text = store_record_text(warming);
