@@ -218,7 +218,7 @@ class checkpoint_splitter {
   std::map<std::string_view, std::vector<piece>> structures_;
   value_labels labels_;
   // The earliest stored time, so that the fast clock of one owner ends no deadline of another
-  // shard. Empty if no shard has seen terms: release 0.3 can read the result then.
+  // shard. Empty if no shard has seen terms.
   std::optional<duration> first_wall_;
   std::uint64_t last_ticket_ = 0;
   std::uint64_t last_position_ = 0;

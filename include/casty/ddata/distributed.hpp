@@ -96,8 +96,7 @@ class distributed_data {
   /// Lists the structures in use, ordered by kind and name. Pass `next` of each page until it is at
   /// the end. A structure that exists all that time appears once; the pages are not a snapshot.
   ///
-  /// Fails with timeout if a shard does not reply in 15 s, and with unavailable if the level of its
-  /// owner is below 7.
+  /// Fails with timeout if a shard does not reply in 15 s.
   ///
   /// @cost  A request to each shard.
   [[nodiscard]] future<data_page<structure_info>> structures(const page_cursor& cursor = {}) const;

@@ -47,16 +47,7 @@ bool batch_lanes::has_early() const noexcept {
   });
 }
 
-open_batch batch_lanes::take_with_terms(std::uint32_t shard) {
-  open_batch taken;
-  for (operation& each : std::exchange(lanes_[shard].unsent, {})) {
-    each.has_terms() ? taken.operations.push_back(std::move(each)) : add(std::move(each));
-  }
-  return taken;
-}
-
-open_batch* batch_lanes::begin_batch(std::uint32_t shard, const filter& is_needed,
-                                     bool allows_terms) {
+open_batch* batch_lanes::begin_batch(std::uint32_t shard, const filter& is_needed) {
   batch_lane& lane = lanes_[shard];
   if (lane.unsent.empty() || lane.has_failed || lane.open.size() == open_batches_max ||
       (!lane.open.empty() && (lane.open.back().may_run_again || !is_worth_overlap(lane.unsent)))) {
@@ -75,7 +66,7 @@ open_batch* batch_lanes::begin_batch(std::uint32_t shard, const filter& is_neede
       continue;
     }
     // Another `take` does not depend on the `ack` of an earlier one.
-    if ((has_ended && next.code != op_code::take) || (!allows_terms && next.has_terms())) {
+    if (has_ended && next.code != op_code::take) {
       break;
     }
     has_ended = has_ended || next.ends_batch;

@@ -78,13 +78,9 @@ class batch_lanes {
 
   /// Whether an operation without `is_late` is unsent or open.
   [[nodiscard]] bool has_early() const noexcept;
-  /// Removes the unsent operations with terms, as a batch that is never sent.
-  [[nodiscard]] open_batch take_with_terms(std::uint32_t shard);
 
-  /// Opens the next batch, if one is due. Without `allows_terms`, the lane stops at the first
-  /// operation that has them.
-  [[nodiscard]] open_batch* begin_batch(std::uint32_t shard, const filter& is_needed,
-                                        bool allows_terms);
+  /// Opens the next batch, if one is due.
+  [[nodiscard]] open_batch* begin_batch(std::uint32_t shard, const filter& is_needed);
   /// Fails the operations whose deadline has passed, and drops unsent ones that have ended. Returns
   /// the next deadline.
   [[nodiscard]] duration expire(std::uint32_t shard, duration now, const filter& is_needed,

@@ -149,7 +149,7 @@ class client {
     for (record_reader reader(ended.notices->bytes); !reader.is_at_end();) {
       if (const record notice = reader.next(); notice.mark > lane.notices_seen) {
         lane.notices_seen = notice.mark;
-        claims_.receive_notice(ended.shard, notice, now_);
+        claims_.receive_notice(notice, now_);
       }
     }
     lanes_.mark_changed(ended.shard);
@@ -230,9 +230,6 @@ class client {
   [[nodiscard]] std::string obstacle_of(std::uint32_t shard) {
     const detail::receiver_text owner =
         detail::description_of_receiver((*settings_.shard_actors)[shard]);
-    if (owner.obstacle.empty() && lanes_[shard].open.empty() && awaits_level_) {
-      return "the cluster has not yet agreed to require casty 0.4";
-    }
     const std::string& reason =
         owner.obstacle.empty() ? lanes_[shard].last_failure : owner.obstacle;
     return reason.empty()
@@ -335,13 +332,10 @@ class client {
     if (session_.member == 0) {
       return;
     }
-    const bool allows_terms =
-        settings_.services->shards.has_level_of(cluster::features::data_terms);
-    awaits_level_ = awaits_level_ && !allows_terms;
     lanes_.take_changed(changed_);
     for (const std::uint32_t shard : changed_) {
       batch_lane& lane = lanes_[shard];
-      while (const open_batch* const batch = lanes_.begin_batch(shard, is_needed_, allows_terms)) {
+      while (const open_batch* const batch = lanes_.begin_batch(shard, is_needed_)) {
         for (const operation& each : batch->operations) {
           if (each.claim != 0) {
             claims_.note_sent(each);
@@ -349,9 +343,6 @@ class client {
         }
         lane.retry_at = std::min(lane.retry_at, now_ + silence_timeout);
         send(shard, *batch);
-      }
-      if (!allows_terms && !lane.unsent.empty() && lane.unsent.front().has_terms()) {
-        require_terms(shard);
       }
       if (claims_.has_queued(shard) && !lane.is_watching && now_ >= lane.watch_at) {
         lane.is_watching = true;
@@ -377,22 +368,6 @@ class client {
                           return follow_replied{sent, std::move(entries)};
                         });
     }
-  }
-
-  // From the first terms on, the cluster admits no older node, because it could not read the shard.
-  void require_terms(std::uint32_t shard) {
-    const cluster::feature_permission permission =
-        settings_.services->shards.permission_for(cluster::features::data_terms);
-    awaits_level_ = permission.is != cluster::feature_permission::state::refused;
-    if (awaits_level_) {
-      settings_.services->shards.require_level(cluster::features::data_terms);
-      wake_at(now_ + short_interval);
-      return;
-    }
-    open_batch refused = lanes_.take_with_terms(shard);
-    refused.replies = {code_of(errc::unavailable), "it needs " + permission.obstacle};
-    complete(refused, {lanes_, gates_, claims_, subscriptions_, now_});
-    send_later();
   }
 
   [[nodiscard]] pending<data_replies> ask(std::uint32_t shard, request_kind kind,
@@ -474,7 +449,6 @@ class client {
   session_id session_;          // member 0: none; operations wait
   std::uint64_t sessions_ = 0;  // that have ended
   bool has_left_ = false;
-  bool awaits_level_ = false;
   cluster::data_phase phase_ = cluster::data_phase::running;
   cluster::data_phase ended_phase_ = cluster::data_phase::running;
   duration lease_left_;  // until the grants must be given up

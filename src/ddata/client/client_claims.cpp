@@ -160,7 +160,6 @@ void client_claims::set_state(claim_ref claim, step next, duration deadline) {
   shard_claims& shard = shards_[changed.target->home];
   shard.queued -= needs_notice(std::exchange(changed.state, next)) ? 1U : 0U;
   if (needs_notice(next) && shard.queued++ == 0) {
-    shard.last_target = changed.target;
     lanes_->mark_changed(changed.target->home);
   }
   deadlines_.erase({std::exchange(changed.deadline, deadline), claim->first});
@@ -195,9 +194,6 @@ void client_claims::receive(operation& sent, const record& reply, duration now) 
   }
   if (reply.code == code_of(reply_code::failed)) {
     sent.fail(failure_in(reply.number), reply.value);
-    if (sent.code == op_code::end && sent.has_terms()) {  // the element must still return
-      send_end(sent.target, {sent.claim});
-    }
     return;
   }
   const auto found = static_cast<claim_state>(reply.number);
@@ -206,7 +202,7 @@ void client_claims::receive(operation& sent, const record& reply, duration now) 
     return;
   }
   if (claim->second.state == step::closing) {
-    end_wait(claim, found, now);
+    end_wait(claim, found);
   } else if (sent.code == op_code::ack && found == claim_state::granted) {
     close(claim).reply.send();
   } else if (sent.code == op_code::ack) {
@@ -214,16 +210,14 @@ void client_claims::receive(operation& sent, const record& reply, duration now) 
   }
 }
 
-void client_claims::receive_notice(std::uint32_t shard, const record& notice, duration now) {
+void client_claims::receive_notice(const record& notice, duration now) {
   if (const auto claim = open_.find(notice.count); claim != open_.end()) {
     decide(claim, notice, now);
-  } else if (notice.code != code_of(reply_code::absent) && shards_[shard].last_target != nullptr) {
-    // After a loss, an owner of release 0.3 may grant a claim that has ended here.
-    send_end(shards_[shard].last_target, {notice.count, end_reason::unused});
   }
 }
 
-// A notice may come before the reply `queued`.
+// A notice may come before the reply `queued`. A grant also counts in the step `closing`, because
+// the shard keeps a granted claim at the end of its wait.
 void client_claims::decide(claim_ref claim, const record& reply, duration now) {
   open_claim& decided = claim->second;
   const data_call call = decided.request.call;
@@ -246,8 +240,6 @@ void client_claims::decide(claim_ref claim, const record& reply, duration now) {
     if (decided.state == step::sent) {
       set_state(claim, step::queued, decided.wait_until);
     }
-  } else if (decided.state == step::closing) {
-    decided.early_grant = encoded(reply);  // an owner of release 0.3 takes it back
   } else if (code == reply_code::absent) {
     close(claim).reply.fail(errc::unavailable, "the grant has ended before it arrived");
   } else if (call != data_call::dequeue && period_ == 0) {
@@ -318,13 +310,10 @@ void client_claims::end_step(claim_ref claim, duration now,
   }
 }
 
-void client_claims::end_wait(claim_ref claim, claim_state found, duration now) {
+void client_claims::end_wait(claim_ref claim, claim_state found) {
   const data_call call = claim->second.request.call;
   if (found == claim_state::unknown && call != data_call::arrive) {
     set_state(claim, step::granted, claim->second.deadline);
-    if (const std::string early = std::exchange(claim->second.early_grant, {}); !early.empty()) {
-      decide(claim, record_reader(early).next(), now);
-    }
     return;
   }
   open_claim ended = close(claim);

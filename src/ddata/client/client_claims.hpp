@@ -35,7 +35,7 @@ class client_claims {
   /// The reply to an operation with a claim.
   void receive(operation& sent, const record& reply, duration now);
   /// Takes each notice once.
-  void receive_notice(std::uint32_t shard, const record& notice, duration now);
+  void receive_notice(const record& notice, duration now);
   /// Whether claims wait for notices of this shard.
   [[nodiscard]] bool has_queued(std::uint32_t shard) const noexcept {
     return shards_[shard].queued != 0;
@@ -80,7 +80,6 @@ class client_claims {
     duration deadline = duration::max();  // of the step
     errc cut_by = {};                     // `set_leaving` has shortened the wait
     bool is_doubtful = false;             // it was sent before a loss of its shard
-    std::string early_grant = {};         // a record that has arrived in the step `closing`
 
     /// All steps together end here, except the removal of an element that has arrived.
     [[nodiscard]] duration last_deadline() const noexcept { return wait_until + target->timeout; }
@@ -101,7 +100,6 @@ class client_claims {
 
   struct shard_claims {
     std::size_t queued = 0;
-    structure_ptr last_target = {};  // `end` finds its claim through any structure of the shard
     std::uint64_t loss = 0;
   };
 
@@ -119,7 +117,7 @@ class client_claims {
   void accept_element(claim_ref claim, const record& reply, duration now);
   void end_step(claim_ref claim, duration now,
                 const std::function<std::string(std::uint32_t shard)>& reason);
-  void end_wait(claim_ref claim, claim_state found, duration now);
+  void end_wait(claim_ref claim, claim_state found);
 
   // client_claims_grants.cpp
   void accept_grant(claim_ref claim, const record& reply);

@@ -4,7 +4,7 @@
 
 namespace casty::ddata {
 
-// The terms make the operation wait for the level of `features::data_terms`.
+// These operations always have terms: see `op_code`.
 operation client_subscriptions::operation_for(const subscription& source, op_code code) {
   return {.target = source.target,
           .code = code,

@@ -74,7 +74,7 @@ void definition_gates::receive(const operation& check, const record& reply) {
   const structure& target = *check.target;
   auto waited = waiting_.extract(target.id);
   const bool has_failed = reply.code == code_of(reply_code::failed);
-  // An owner of release 0.3 shows a definition only by its entries.
+  // After a `destroy` by another node, a part may have entries without a `define`.
   const bool exists = check.code == op_code::define || reply.code == code_of(reply_code::value) ||
                       reply.number != 0;
   if (!has_failed && exists) {

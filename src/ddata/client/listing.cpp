@@ -42,11 +42,6 @@ listing::listing(open_reply reply, const page_cursor& cursor, std::uint32_t num_
 }
 
 void listing::add(std::uint32_t shard, const data_replies& replies) {
-  if (replies.refusal != 0) {
-    reply_.fail(errc::unavailable, "it needs casty 0.4 on the owners of all shards; shard " +
-                                       std::to_string(shard) + ": " + replies.bytes);
-    return;
-  }
   shard_list part;
   try {
     part = wire::decode<shard_list>(bytes_of(replies.bytes));

@@ -21,7 +21,7 @@ class listing {
 
   /// The request to each shard.
   [[nodiscard]] list_range range() const noexcept { return {after_id_, rows_per_shard_}; }
-  /// The reply of the last shard completes the future, and a refusal fails it.
+  /// The reply of the last shard completes the future.
   void add(std::uint32_t shard, const data_replies& replies);
   [[nodiscard]] open_reply& reply() noexcept { return reply_; }
 

@@ -32,8 +32,8 @@ struct structure {
   /// Continues with the schema of the keys that a refusal of the home shard names, if that is the
   /// handle's schema in the spelling of another compiler.
   [[nodiscard]] bool adopt_key_schema(std::string_view refusal) const;
-  /// The bytes that precede an operation. They are empty without a time or a limit, so that release
-  /// 0.3 can run it.
+  /// The bytes that precede an operation. They are empty without a time or a limit, except for
+  /// the kinds from `failed_queue` on.
   [[nodiscard]] std::string prefix_of(const terms_fields& terms) const {
     return terms.empty() && kind() < data_kind::failed_queue ? std::string() : terms.bytes();
   }

@@ -29,14 +29,12 @@ std::string claims_json(const std::vector<claim_summary>& claims,
 
 }  // namespace
 
-// Release 0.3 refuses the list, and has no delayed or failed elements.
 void survey::add(std::uint32_t shard, request_kind kind, const data_replies& replies) {
   --missing_;
   try {
     if (kind == request_kind::survey) {
-      add_summary(wire::decode<shard_summary>(replies.refusal == 0 ? bytes_of(replies.bytes)
-                                                                   : byte_view()));
-    } else if (replies.refusal == 0) {
+      add_summary(wire::decode<shard_summary>(bytes_of(replies.bytes)));
+    } else {
       add_queues(wire::decode<shard_list>(bytes_of(replies.bytes)));
     }
   } catch (const error&) {

@@ -99,17 +99,17 @@ class surveyor {
   [[nodiscard]] const std::string& type() const { return settings_.port->settings().type; }
   [[nodiscard]] std::uint32_t num_shards() const { return settings_.port->settings().num_shards; }
 
-  // Release 0.3 checks the member before it refuses an unknown kind.
+  // These requests belong to no session.
   void ask(std::uint32_t shard, request_kind kind, const list_range& range, duration timeout,
            reply_handler handle) {
-    const auto view = settings_.services->sessions.view();
-    ctx_.pipe_to_self(ctx_.ask<data_request>(settings_.entity_of(shard), kind, view->cluster_id,
-                                             view->self, range.rows_max, std::uint64_t{0},
-                                             std::uint64_t{0}, std::string(range.after_id))
-                          .within(timeout),
-                      [handle = std::move(handle)](result<data_replies> replies) {
-                        return shard_replied{handle, std::move(replies)};
-                      });
+    constexpr std::uint64_t unused = 0;
+    ctx_.pipe_to_self(
+        ctx_.ask<data_request>(settings_.entity_of(shard), kind, unused, unused, range.rows_max,
+                               unused, unused, std::string(range.after_id))
+            .within(timeout),
+        [handle = std::move(handle)](result<data_replies> replies) {
+          return shard_replied{handle, std::move(replies)};
+        });
   }
 
   void request_part(const page_part& part) {
@@ -127,7 +127,7 @@ class surveyor {
 
   // It also repeats an ask with a lasting failure, because the shard may move to another node.
   void receive_part(page_part part, const result<data_replies>& replies) {
-    if (replies && replies->refusal != code_of(errc::unavailable)) {
+    if (replies) {
       part.page->add(part.shard, *replies);
       return;
     }
@@ -166,7 +166,7 @@ class surveyor {
       ask(shard, drops_history ? request_kind::drop_history : request_kind::end_subscriptions,
           {removals}, drops_history ? checkpoint_timeout : list_ask_timeout,
           [open, shard](const result<data_replies>& replies) {
-            if (!replies || replies->refusal == code_of(errc::unavailable)) {
+            if (!replies || replies->refusal != 0) {
               open->status = {errc::unavailable, "shard " + std::to_string(shard) + ": " +
                                                      (replies ? replies->bytes : "no reply")};
             }

@@ -125,11 +125,10 @@ struct claim_fields {
   }
 };
 
-/// Release 0.3 treats each reason as `released`.
 enum class end_reason : std::uint8_t {
   released,
   /// A claim that has been granted meanwhile stays. The owner of the shard then stores the `end` of
-  /// claim 0 instead, so that each release replays it with the same result: unknown.
+  /// claim 0 instead, so that a replay has the same result: unknown.
   wait_over,
   unused,  ///< the program has not seen the element, so the attempt does not count
   failed,  ///< the element moves to the failed ones; only with `terms`

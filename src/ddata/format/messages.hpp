@@ -14,11 +14,10 @@ enum class request_kind : std::uint8_t {
   batch,   ///< the reply has a record for each operation
   watch,   ///< the reply has notices above `notices_seen`, or none after some time
   survey,  ///< the reply is an encoded `shard_summary`
-  /// `operations` and `number` are a `list_range`; the reply is an encoded `shard_list`. Release
-  /// 0.3 refuses it with unknown_type.
+  /// `operations` and `number` are a `list_range`; the reply is an encoded `shard_list`.
   list,
   follow,  ///< the reply has the feed after the revision in `number`: see `feed_code`
-  // Release 0.4 refuses these two with unknown_type. See `cluster::data_order`.
+  // For these two, see `cluster::data_order`.
   end_subscriptions,  ///< `operations` has a `remove_entity` for each entity
   drop_history,
 };

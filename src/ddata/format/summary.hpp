@@ -33,7 +33,7 @@ struct structure_summary {
 inline constexpr std::size_t listed_structures_max = 100;
 inline constexpr std::size_t listed_claims_max = 16;
 
-/// Release 0.3 decodes it, so it cannot get further fields.
+/// It travels without a schema, so a further field needs two releases.
 struct shard_summary {
   std::vector<structure_summary> structures = {};
   std::vector<std::uint8_t> cut_kinds = {};  // the shard has more structures of these kinds

@@ -108,7 +108,7 @@ std::uint64_t claim_table::retry_failed(structure_ref queue, std::uint64_t count
   return count;
 }
 
-// A claim without terms counts nothing, so its shard stays readable for release 0.3.
+// A claim without terms counts no attempt. The replay of stored batches depends on that.
 void claim_table::reserve_first(claim& holder) {
   by_position<data_value>& elements = holder.structure->second.elements;
   auto first = elements.extract(elements.begin());

@@ -265,10 +265,6 @@ class data_shard {
         state.end_session(id, current_->ticket_epoch, current_->log.changes());
       }
     });
-    // A new cluster may have found the data of an earlier one.
-    if (state.has_seen_terms()) {
-      settings_->services->shards.require_level(cluster::features::data_terms);
-    }
   }
 
   // The copy may have claims whose end is lost. A ticket from the epoch of the loss shows that an
@@ -284,7 +280,7 @@ class data_shard {
       co_return;
     }
     current_->state.end_all_claims(lost_in);
-    // Release 0.3 has no such change, but reads the checkpoint once it is the oldest event.
+    // This change has no record, so a checkpoint stores it.
     current_->log.add_checkpoint();
     std::uint64_t replaced = 0;
     while (replaced == 0 && events_.is_current()) {

@@ -5,7 +5,7 @@
 
 namespace casty::ddata {
 
-// An unused feed adds no record, so release 0.3 can read the checkpoint.
+// An unused feed adds no record.
 void feed::save(std::string& to) const {
   if (revision_ != 0) {
     append(to, {code_of(state_code::revision), revision_});

@@ -107,7 +107,7 @@ void shard_state::apply_to_feed(const session_id& session, const selection_field
               current.empty() ? record() : record_reader(current).next(), replies);
 }
 
-// The change is the only batch of a session that no member has, so release 0.4 can replay it.
+// The change is stored as the only batch of a session that no member has.
 void shard_state::end_subscriptions(std::string_view removals, std::uint64_t epoch,
                                     std::string& changes) {
   std::string operations;

@@ -48,7 +48,7 @@ class shard_state {
   /// only if a deadline ends, or before a change that may set one.
   void set_time(const shard_time& now, std::uint64_t epoch, std::string& changes);
   [[nodiscard]] const shard_time& stored_time() const noexcept { return stored_time_; }
-  /// Whether the state has needed the level of `features::data_terms`.
+  /// Whether a change has had terms. From then on, the shard stores its time.
   [[nodiscard]] bool has_seen_terms() const noexcept { return stored_time_.elapsed != duration(); }
   [[nodiscard]] duration first_deadline() const noexcept {
     return std::min(keys_.first_deadline(), claims_.first_deadline());

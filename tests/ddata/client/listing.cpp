@@ -6,7 +6,6 @@
 
 #include <doctest/doctest.h>
 
-#include "cluster/services/node_services.hpp"
 #include "ddata/client/survey.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
@@ -112,19 +111,15 @@ TEST_CASE("ddata/client/listing: the pages have each of 100,000 structures once,
       open_in_memory, data_nodes(1));
 }
 
-TEST_CASE("ddata/client/listing: a listing waits through a failover, and requires no level") {
+TEST_CASE("ddata/client/listing: a listing waits through a failover") {
   with_data([](data_cluster& nodes) {
     for (int each = 0; each < 40; ++each) {
       (void)nodes[0].queue<int>(std::to_string(each)).enqueue(1).get();
     }
-    const auto& shards = casty::detail::cluster_services_of(nodes.c[0].system()).shards;
-    const auto level = shards.required_level();
 
     nodes.c[1].kill();
 
     CHECK(all_structures(nodes[0]).size() == 40);
-    nodes.c.run_for(6s);
-    CHECK(shards.required_level() == level);
   });
 }
 
@@ -172,12 +167,11 @@ TEST_CASE("ddata/client/listing: only an operation fixes the number of shards in
       data_nodes(1));
 }
 
-TEST_CASE("ddata/client/listing: an owner of release 0.3 fails a listing, but not a survey") {
+TEST_CASE("ddata/client/listing: an invalid list fails a listing, and makes a survey incomplete") {
   namespace ddata = casty::ddata;
   namespace detail = casty::detail;
   with_data([](data_cluster& nodes) {
-    const ddata::data_replies refusal{ddata::code_of(casty::errc::unknown_type),
-                                      "the owner runs an older casty"};
+    const ddata::data_replies invalid;
     detail::ask_state* const ask = detail::open_future(
         *detail::services_of(nodes.c[0].system())->first_inbox,
         detail::data_reply_of<int, &detail::number_in<int>>, casty::duration::max());
@@ -187,13 +181,13 @@ TEST_CASE("ddata/client/listing: an owner of release 0.3 fails a listing, but no
     casty::wire::encode(summary, ddata::shard_summary{{{.id = "\x04jobs", .size = 7}}});
     ddata::survey merged("data", 1);
 
-    ddata::listing(ddata::open_reply(ask), {}, 1).add(0, refusal);
-    merged.add(0, ddata::request_kind::list, refusal);
+    ddata::listing(ddata::open_reply(ask), {}, 1).add(0, invalid);
+    merged.add(0, ddata::request_kind::list, invalid);
     merged.add(0, ddata::request_kind::survey, {0, std::string(ddata::text_of(summary.view()))});
 
-    CHECK(has(failure_of(std::move(page)), "it needs casty 0.4 on the owners of all shards"));
+    CHECK(has(failure_of(std::move(page)), "the list of shard 0 is not valid"));
     CHECK(has(merged.json({}), R"("name":"jobs","size":7)"));
-    CHECK(has(merged.json({}), R"("silent_shards":"")"));
+    CHECK(has(merged.json({}), R"("silent_shards":"0")"));
   });
 }
 
