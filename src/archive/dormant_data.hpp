@@ -32,7 +32,7 @@ class dormant_data {
   /// For a type of which the files of the exported types have no copies.
   [[nodiscard]] task<dormant_coverage> coverage_by(const cluster_parts* exported) const;
   /// Stores the fact that the type has no data any more with each running type. The agreed log has
-  /// no place for it that release 0.5 could read.
+  /// no change for it.
   [[nodiscard]] task<void> record_drop(const cluster_parts* running) const;
 
  private:

@@ -282,8 +282,6 @@ void page_dumper::take_state(const std::string& id, const result<detail::call_re
                                      "); see the log of its owner");
     return;
   }
-  reject_if(reply->failure == errc::bad_argument,
-            "an owner of entities runs casty 0.5; update all nodes, or use --events");
   if (reply->failure != errc{}) {
     lines_.add_problem(id, reply->reason);
     return;

@@ -83,12 +83,10 @@ class eraser {
                       erasure_attempt_timeout);
   }
 
-  // The survey throws if a member runs a release that cannot read the call.
-  task<void> prepare_attempt() {
+  void throw_if_terminating() const {
     if (detail::system_of(self_)->has_run_hooks) {
       throw error(errc::system_terminated, "the node terminates; repeat the erasure on another");
     }
-    return client_.survey();
   }
 
   task<void> pause_or_give_up(std::string reason) {
@@ -137,7 +135,7 @@ class eraser {
     const std::uint64_t erasure_id = client_.random_id();
     std::string reason = "the entity has not replied, and may still be erased; see: casty top";
     for (;;) {
-      co_await prepare_attempt();
+      throw_if_terminating();
       auto asking = send(erasure_id).within(attempt_timeout()).outcome();
       const result<detail::call_result> reply = co_await asking;
       if (!reply) {
@@ -163,7 +161,8 @@ class eraser {
         layout_.name_prefix.value_or("") + order_->id + layout_.descendant_separator;
     const std::vector calls(1, home.call(part_operation::find_unerased, {.names = {prefix}}));
     for (;;) {
-      co_await prepare_attempt();
+      throw_if_terminating();
+      co_await client_.survey();
       auto asking = client_.try_all(calls, attempt_timeout());
       const std::vector<part_reply> replies = co_await asking;
       const part_reply& reply = replies.front();
@@ -213,7 +212,6 @@ task<behavior<erasure_order>> run_eraser(detail::cell* self, erasure_order order
   co_return behaviors::stopped;
 }
 
-// A host of release 0.4 refuses the call with unknown_type, and its subscriptions stay.
 task<behavior<cluster::subscribers_order>> unsubscribe_and_stop(detail::cell* self,
                                                                 cluster::subscribers_order order) {
   journal_status status;
@@ -225,7 +223,7 @@ task<behavior<cluster::subscribers_order>> unsubscribe_and_stop(detail::cell* se
                                  erasure_attempt_timeout);
     const std::vector<part_reply> replies = co_await asking;
     for (const part_reply& each : replies) {
-      if (errc{each.failure} == errc::unavailable) {
+      if (each.failure != 0) {
         status = {errc::unavailable, each.detail};
       }
     }

@@ -55,7 +55,7 @@ task<void> exporter::drop_data_history() {
   });
   const std::vector<part_reply> replies = co_await client_->try_all(std::move(calls));
   for (const part_reply& each : replies) {
-    if (errc{each.failure} == errc::unavailable) {
+    if (each.failure != 0) {
       summary_.notes.push_back("The archive may have values that were removed from " + each.detail);
     }
   }

@@ -9,7 +9,6 @@
 #include "cluster/services/entity_listing.hpp"
 #include "core/error_detail.hpp"
 #include "runtime/services/system_services.hpp"
-#include "sharding/compat/history_times.hpp"
 
 namespace casty {
 
@@ -27,7 +26,6 @@ std::vector<part_call> history_calls(const storage_layout& layout,
     for (std::uint32_t part = 0; part < layout.parts && !layout.is_data; ++part) {
       if (layout.name_prefix ? id && layout.part_of(*id) == part : calls.size() < layout.parts) {
         part_values values{.number = request.previous, .names = {name}, .with_times = true};
-        values = sharding::compat::history_for_older_host(std::move(values));
         calls.push_back(part_ref{&layout, part}.call(part_operation::history, std::move(values)));
       }
     }

@@ -34,9 +34,6 @@ task<archive_summary> importer::run(std::vector<std::string> paths) {
   });
   options_.is_paused =
       options_.is_paused || (renames_cluster && system.safe.pauses_renamed_import.is_on());
-  if (options_.is_paused) {
-    sharding::check_members_can_pause(client_->services().shards);
-  }
   co_await await_copies();
   std::vector<std::size_t> journals = co_await find_journals();
   routes_ = std::make_unique<import_routes>(parts_, std::move(journals), options_);

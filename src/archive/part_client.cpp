@@ -54,11 +54,6 @@ task<void> part_client::pause(duration span) const {
 }
 
 task<void> part_client::survey() {
-  if (const std::string older =
-          services_->shards.permission_for(cluster::features::part_requests).member;
-      !older.empty()) {
-    throw error(errc::unavailable, older + " runs an earlier release of casty; update all nodes");
-  }
   auto asking =
       sharding::checked_call<survey_reply>(self_, [this](const reply_to<survey_reply>& done) {
         services_->shards.survey([done, dormant = services_->dormant](cluster::placed_types types) {

@@ -59,8 +59,6 @@ class part_client {
   [[nodiscard]] std::uint64_t random_id() const;
 
   /// Updates `places` and `unused`.
-  ///
-  /// @throws  With unavailable if a member runs a release that serves no parts.
   [[nodiscard]] task<void> survey();
   [[nodiscard]] const cluster::placed_types& places() const noexcept { return places_; }
   [[nodiscard]] const cluster::unused_types& unused() const noexcept { return unused_; }

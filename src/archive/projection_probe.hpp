@@ -10,7 +10,7 @@
 namespace casty::archive {
 
 /// Appends a marker to each part, and returns those in which the projection has not stored it.
-/// Parts that take no marker now, such as those on a node of release 0.4, are left out.
+/// Parts that take no marker now are left out.
 ///
 /// @param patience  The wait ends after this time without progress in any part, or at `deadline`.
 [[nodiscard]] task<std::vector<part_ref>> parts_behind(part_client& client,

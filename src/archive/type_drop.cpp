@@ -106,7 +106,7 @@ class type_drop {
   void refuse_for(const cluster::node_reasons& reasons, const char* problem) const {
     if (const cluster::node_reasons left = without_excluded(reasons); !left.empty()) {
       std::string text = name_ + problem + cluster::reasons_text(left) +
-                         "; nothing was changed; start or update these nodes, or, if their data is "
+                         "; nothing was changed; start or repair these nodes, or, if their data is "
                          "gone or you delete it yourself, add";
       for (const auto& each : left) {
         text += " --without " + each.first;

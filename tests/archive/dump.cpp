@@ -179,7 +179,8 @@ TEST_CASE("archive/dump: deleted events are missing, but count in the state") {
   });
 }
 
-TEST_CASE("archive/dump: pinned entities of the older form appear once, as arrays with a note") {
+TEST_CASE(
+    "archive/dump: pinned entities of behaviors::sharded appear once, as arrays with a note") {
   for (const bool shares_database : {false, true}) {
     till_cluster t;
     t.program = [shares_database](casty::simulation::node& node) {

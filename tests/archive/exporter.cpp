@@ -115,7 +115,7 @@ TEST_CASE("archive/exporter: a failed final export opens the shards, and leaves 
   });
 }
 
-TEST_CASE("archive/exporter: an export keeps an existing file, and the level of the cluster") {
+TEST_CASE("archive/exporter: an export keeps an existing file, and repeated ones pause briefly") {
   with_bank({}, [](const bank& source) {
     const support::folder files;
     files.put(files.file("a"), "mine");
@@ -126,7 +126,6 @@ TEST_CASE("archive/exporter: an export keeps an existing file, and the level of 
     for (int each = 0; each < 25; ++each) {  // enough for the deletion of old statuses
       CHECK(source.node().export_archive(files.file(std::to_string(each))).get().pause < 200ms);
     }
-    CHECK(casty::detail::cluster_services_of(source.node()).shards.required_level() < 7);
   });
 }
 
