@@ -132,6 +132,8 @@ def mistakes_change_nothing(service):
     send("117", "Correct", "7", status=1, error="the JSON is wrong: ")
     end(begin("dump", "bookings"), 2, "--events or --states")
     end(begin("dump", "booking", "--events"), 1, "has no type")
+    end(begin("entities", "x" * 5_000), 1, "has no type")
+    end(begin("entities", "x" * 70_000), 2, "64 KiB")
     end(begin("journal", "tail"), 1, "casty dump TYPE --events")
     send("117", "Correct", "{}", status=1, error='"/status": the field is missing')
     send("117", "Correct", "[1, 2]", status=1, error="an object")
@@ -193,7 +195,8 @@ def odd_ids_and_open_erasures_are_marked(service):
     send('b 100%,"sequence":é', "Book", '{"status": "failed"}', "--create")
     send("2", "Forget")
     events = rows_in(end(begin("dump", "bookings", "--events"), error="erasure of '2'"))
-    check([row["key"] for row in events if "key" in row] == ["a%0A%FF"], "the exact id is missing")
+    starts = {tuple(row)[:3] for row in events}
+    check(starts == {("id", "encoded_id", "sequence")}, f"the first fields: {starts}")
     odd = sorted(row["encoded_id"] for row in events if row["encoded_id"] != row["id"])
     check(odd == ["a%0A%FF", "b%20100%25%2C%22sequence%22%3A%C3%A9"], f"the encoded ids: {odd}")
     end(begin("entity", "--encoded", "bookings", odd[1], "--show"))

@@ -148,10 +148,6 @@ row entity_type_row(const json::value& type) {
 }
 
 std::string stored_work_text(const json::value& activity) {
-  const json::value* const types = activity.as_object().if_contains("stored_work");
-  if (types == nullptr) {
-    return "";  // release 0.3
-  }
   const auto row_of = [](const json::value& type) -> row {
     return {text_at(type, "name"),
             amount_at(type, "scheduled"),
@@ -161,14 +157,10 @@ std::string stored_work_text(const json::value& activity) {
             amount_at(type, "failing_lists")};
   };
   return section({"ENTITY TYPE", "SCHEDULED", "LATE", "OPEN DELIVERIES", "POISON", "FAILING LISTS"},
-                 *types, SIZE_MAX, row_of);
+                 activity.at("stored_work"), SIZE_MAX, row_of);
 }
 
 std::string calls_text(const json::value& activity) {
-  const json::value* const calls = activity.as_object().if_contains("calls");
-  if (calls == nullptr) {
-    return "";  // release 0.5 or earlier
-  }
   const auto row_of = [](const json::value& call) -> row {
     const double age = number_at(call, "oldest_seconds");
     return {text_at(call, "name"),
@@ -178,8 +170,8 @@ std::string calls_text(const json::value& activity) {
             amount_at(call, "hung"),
             age > 0 ? text_at(call, "oldest_entity") + " (" + time_text(age) + ')' : ""};
   };
-  return section({"CALL", "ENTITY TYPE", "OPEN", "QUEUED", "HUNG", "OLDEST"}, *calls, SIZE_MAX,
-                 row_of);
+  return section({"CALL", "ENTITY TYPE", "OPEN", "QUEUED", "HUNG", "OLDEST"}, activity.at("calls"),
+                 SIZE_MAX, row_of);
 }
 
 row queue_row(const json::value& actor) {

@@ -24,11 +24,8 @@ std::uint64_t count_at(const json::value& from, const char* name) {
   return json::value_to<std::uint64_t>(from.at(name));
 }
 
-// Nodes of earlier releases do not report copies.
-const json::object* copies_in(const json::value& type) {
-  const json::value* const copies = type.as_object().if_contains("copies");
-  return copies == nullptr ? nullptr : copies->if_object();
-}
+// Null unless the type is replicated.
+const json::object* copies_in(const json::value& type) { return type.at("copies").if_object(); }
 
 std::string store_name(const json::object& copies, const json::value& id) {
   for (const json::value& each : copies.at("stores").as_array()) {
@@ -103,7 +100,7 @@ std::string list_text(const json::object& status, const char* list, row heading,
   std::vector<row> rows{std::move(heading)};
   for (const json::value& type : status.at("shards").as_array()) {
     const json::object* const copies = copies_in(type);
-    if (copies == nullptr || !copies->contains(list) || is_dormant(type.as_object())) {
+    if (copies == nullptr || is_dormant(type.as_object())) {
       continue;
     }
     std::string name = text_at(type, "type");
@@ -117,9 +114,7 @@ std::string list_text(const json::object& status, const char* list, row heading,
 
 }  // namespace
 
-bool is_dormant(const json::object& type) {
-  return type.contains("is_dormant") && type.at("is_dormant").as_bool();  // since release 0.6
-}
+bool is_dormant(const json::object& type) { return type.at("is_dormant").as_bool(); }
 
 std::string copies_text(const json::object& status) {
   return list_text(status, "stores", {"STORE", "ADDRESS", "ZONE", "KIND", "STATUS", "COPIES"},

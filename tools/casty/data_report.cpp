@@ -23,9 +23,7 @@ std::string text_or(const json::value& from, const char* name, const char* missi
 row structure_row(const json::value& structure) {
   const std::string kind = text_or(structure, "kind");
   const auto number_if = [&](bool has_it, const char* name) {
-    // A node of release 0.3 reports no delayed and failed elements.
-    return has_it && structure.as_object().contains(name) ? json::serialize(structure.at(name))
-                                                          : "";
+    return has_it ? json::serialize(structure.at(name)) : "";
   };
   const bool has_permits = kind == "lock" || kind == "semaphore";
   const bool has_count = kind == "semaphore" || kind == "barrier";

@@ -38,16 +38,16 @@ std::string fully_encoded(std::string_view id) {
   return encoded;
 }
 
-// The program adds this field, and not the node, so that the lines of earlier releases have it,
-// too. A node begins each line with `id`, and with `key` if `id` is not exact.
+// A node begins each line with `id`, and with `key` if `id` is not exact. The printed line has
+// `encoded_id` in place of `key`.
 std::string with_encoded_id(std::string_view line) {
   const std::string_view ids = line.substr(0, line.find(R"(,"sequence":)"));
   const boost::json::value fields = boost::json::parse(std::string(ids) + '}');
   const std::string id = fields.as_object().contains("key")
                              ? casty::observe::percent_decoded(text_at(fields, "key"))
                              : text_at(fields, "id");
-  return std::string(ids) + R"(,"encoded_id":")" + fully_encoded(id) + '"' +
-         std::string(line.substr(ids.size()));
+  return std::string(ids.substr(0, ids.find(R"(,"key":)"))) + R"(,"encoded_id":")" +
+         fully_encoded(id) + '"' + std::string(line.substr(ids.size()));
 }
 
 // A page is requested only when the reader has taken the one before it. So a slow reader costs no

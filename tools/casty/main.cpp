@@ -24,6 +24,7 @@
 #include "net/transport/host_and_port.hpp"
 #include "node_client.hpp"
 #include "node_files.hpp"
+#include "observe/local_server.hpp"
 #include "observe/query.hpp"
 #include "os/standard_streams.hpp"
 #include "output.hpp"
@@ -157,15 +158,14 @@ int remove(const arguments& asked, const tool::node_client& node) {
       change(node, "remove " + std::to_string(id),
              [&](const json::object& status) { return !tool::has_member(status, id); });
   if (!asked.is_json) {
-    after.erase("missing");  // its row would suggest that the removal has failed
+    after.at("missing") = json::array();  // its row would suggest that the removal has failed
   }
   return show(asked, after);
 }
 
 // Such a node refuses `form` and `take-over`, so there is no change to confirm.
 bool has_log_store(const json::object& status) {
-  const json::value* const found = status.if_contains("has_log_store");
-  return found != nullptr && found->as_bool();
+  return status.at("has_log_store").as_bool();
 }
 
 int form(const arguments& asked, const tool::node_client& node) {
@@ -220,7 +220,7 @@ std::string escaped(const std::string& text) {
 
 // A node closes the connection if a request is too long.
 bool fits(const std::string& request) {
-  return request.size() + sizeof("casty 1 ") <= tool::short_request_bytes_max;
+  return request.size() + sizeof("casty 1 ") <= casty::observe::local_server::request_bytes_max;
 }
 
 // The node recovers the shards that the operator has confirmed, even if more wait by then.

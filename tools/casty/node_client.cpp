@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstddef>
 #include <cstdlib>
 #include <filesystem>
 #include <optional>
@@ -49,15 +50,6 @@ json::object read(const std::string& path, const std::string& reply) {
   const json::object& result = value.get_object();
   if (const json::value* const refusal = result.if_contains("error"); refusal != nullptr) {
     const auto reason = json::value_to<std::string>(*refusal);
-    if (reason.starts_with("unknown request 'get'")) {
-      throw std::runtime_error(filesystem::path(path).stem().string() +
-                               " runs an earlier release of casty, which only knows casty cluster");
-    }
-    if (reason.starts_with("unknown request '")) {
-      throw earlier_release(filesystem::path(path).stem().string() +
-                               " runs an earlier release of casty, which lacks this command; "
-                               "update all nodes");
-    }
     if (const json::value* const has_cluster = result.if_contains("has_cluster");
         has_cluster != nullptr && *has_cluster == false) {
       throw no_cluster(reason);
@@ -195,7 +187,8 @@ casty::os::process_id node_client::process() const {
   return casty::observe::process_of_local_server(path_);
 }
 
-std::string node_client::exchange(const std::string& request, std::size_t bytes_max) const {
+std::string node_client::exchange(const std::string& request) const {
+  constexpr std::size_t bytes_max = casty::observe::local_server::request_bytes_max;
   if (request.size() + sizeof("casty 1 ") > bytes_max) {
     throw usage_error("the arguments are too long; in percent-encoding, the limit is " +
                       std::to_string(bytes_max / 1024) + " KiB");
@@ -208,16 +201,15 @@ std::string node_client::exchange(const std::string& request, std::size_t bytes_
 }
 
 json::object node_client::send(const std::string& request) const {
-  return read(path_, exchange(request, short_request_bytes_max));
+  return read(path_, exchange(request));
 }
 
 job_result node_client::run_job(const std::string& request) const {
-  constexpr std::size_t bytes_max = casty::observe::local_server::request_bytes_max;
   const std::string polling =
-      "result " + json::value_to<std::string>(read(path_, exchange(request, bytes_max)).at("job"));
+      "result " + json::value_to<std::string>(read(path_, exchange(request)).at("job"));
   for (;;) {
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
-    const std::string reply = exchange(polling, bytes_max);
+    const std::string reply = exchange(polling);
     const std::size_t output_at = reply.find('\n') + 1;
     const json::object head = read(path_, reply.substr(0, output_at));
     if (const json::value* const bytes = head.if_contains("bytes")) {

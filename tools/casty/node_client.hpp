@@ -3,8 +3,6 @@
 /// requests.
 #pragma once
 
-#include <cstddef>
-#include <stdexcept>
 #include <string>
 
 #include <boost/json/object.hpp>
@@ -13,14 +11,6 @@
 #include "os/process.hpp"
 
 namespace tool {
-
-/// The limit of a node of release 0.5, for the requests that it has.
-inline constexpr std::size_t short_request_bytes_max = 4096;
-
-/// The node does not have the request, so it has done nothing.
-struct earlier_release : std::runtime_error {
-  using std::runtime_error::runtime_error;
-};
 
 /// See `cluster/admin/value_admin.hpp`.
 struct job_result {
@@ -60,7 +50,7 @@ class node_client {
 
  private:
   node_client() = default;
-  [[nodiscard]] std::string exchange(const std::string& request, std::size_t bytes_max) const;
+  [[nodiscard]] std::string exchange(const std::string& request) const;
 
   std::string path_;
 };

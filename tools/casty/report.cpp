@@ -108,14 +108,13 @@ std::string moves_text(const json::object& status) {
   return rows.size() > 1 ? '\n' + table(rows) : "";
 }
 
-// Empty if no member uses a journal. Nodes of earlier releases do not report any.
+// Empty if no member uses a journal.
 std::string journals_text(const json::object& status) {
   std::vector<row> rows{{"TYPE", "MEMBER", "JOURNAL"}};
   for (const json::value& type : status.at("shards").as_array()) {
     std::string name = text(type.as_object(), "type");
     for (const json::value& host : type.at("hosts").as_array()) {
-      const json::value* const ids = host.as_object().if_contains("journals");
-      for (const json::value& id : ids == nullptr ? json::array() : ids->as_array()) {
+      for (const json::value& id : host.at("journals").as_array()) {
         rows.push_back({std::exchange(name, ""), text(host.as_object(), "address"),
                         json::value_to<std::string>(id)});
       }
@@ -157,10 +156,8 @@ std::string waiting_text(const json::object& status) {
 
 std::string members_text(const json::object& status) {
   std::string result = title(status);
-  if (const json::value* const notes = status.if_contains("notes")) {  // since release 0.4
-    for (const json::value& each : notes->as_array()) {
-      result += json::value_to<std::string>(each) + '\n';
-    }
+  for (const json::value& each : status.at("notes").as_array()) {
+    result += json::value_to<std::string>(each) + '\n';
   }
   const json::value& leading = status.at("leader");
   const std::string leader = leading.is_null() ? "" : json::value_to<std::string>(leading);
@@ -169,11 +166,9 @@ std::string members_text(const json::object& status) {
   for (const json::value& each : status.at("members").as_array()) {
     rows.push_back(member_row(each.as_object(), leader, self));
   }
-  if (const json::value* const missing = status.if_contains("missing")) {  // since release 0.4
-    for (const json::value& each : missing->as_array()) {
-      rows.push_back({text(each.as_object(), "address"), "-", "-",
-                      "missing for " + span_text(each.at("seconds")), "no", "no", "no"});
-    }
+  for (const json::value& each : status.at("missing").as_array()) {
+    rows.push_back({text(each.as_object(), "address"), "-", "-",
+                    "missing for " + span_text(each.at("seconds")), "no", "no", "no"});
   }
   if (rows.size() > 1) {
     result += '\n' + table(rows);
@@ -195,10 +190,9 @@ std::string clients_text(const json::array& clients) {
 }
 
 std::string client_count_text(const json::object& status) {
-  const json::value* const count = status.if_contains("client_count");  // since release 0.4
-  return count == nullptr || *count == 0
-             ? ""
-             : "\nClients: " + json::serialize(*count) + "; see casty cluster clients.\n";
+  const json::value& count = status.at("client_count");
+  return count == 0 ? ""
+                    : "\nClients: " + json::serialize(count) + "; see casty cluster clients.\n";
 }
 
 std::string shards_text(const json::object& status) {

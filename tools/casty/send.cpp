@@ -21,10 +21,6 @@ namespace {
 // Once the request may have reached the node, a failure leaves the outcome open.
 job_result run_sending(const node_client& node, const arguments& asked) {
   using casty::observe::percent_encoded;
-  const auto without_reply = [](const char* outcome, const std::exception& failed) {
-    return job_result{
-        boost::json::object{{"outcome", outcome}, {"reason", failed.what()}, {"sequence", 0}}, ""};
-  };
   try {
     return node.run_job(
         "send ?type=" + percent_encoded(asked.type) + "&id=" + percent_encoded(asked.id) +
@@ -32,10 +28,9 @@ job_result run_sending(const node_client& node, const arguments& asked) {
         "&json=" + percent_encoded(asked.message_json) + (asked.may_create ? "&create" : ""));
   } catch (const usage_error&) {
     throw;
-  } catch (const earlier_release& failed) {
-    return without_reply("refused", failed);
   } catch (const std::runtime_error& failed) {
-    return without_reply("unknown", failed);
+    return {boost::json::object{{"outcome", "unknown"}, {"reason", failed.what()}, {"sequence", 0}},
+            ""};
   }
 }
 

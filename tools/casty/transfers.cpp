@@ -161,9 +161,6 @@ json::value follow_transfer(const arguments& asked, const node_client& node, jso
 }
 
 std::string transfer_status_text(const json::object& status) {
-  if (!status.contains("transfer")) {  // before release 0.4
-    return "";
-  }
   const json::value& last = status.at("transfer");
   if (!last.is_null() && !last.at("has_ended").as_bool()) {
     return "\nRunning on this node: " + transfer_title(last) + '\n' + progress_text(last);
@@ -240,8 +237,7 @@ int run_transfer(const arguments& asked) {
   } else {
     print(result);
   }
-  const json::value* const omissions = ended.as_object().if_contains("omissions");
-  if (omissions != nullptr && *omissions != 0 && !asked.allows_omissions) {
+  if (ended.at("omissions") != 0 && !asked.allows_omissions) {
     throw std::runtime_error(
         "the archive is written, but it may lack data; see its notes, or accept that with "
         "--allow-omissions");

@@ -15,7 +15,6 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_to.hpp>
 
-#include "compat/dropped_call.hpp"
 #include "core/utc_time.hpp"
 #include "node_client.hpp"
 #include "observe/query.hpp"
@@ -58,14 +57,11 @@ std::string work_table(const boost::json::array& items) {
       left_out = "And " + boost::json::serialize(*count) + " more.\n";
       continue;
     }
-    if (const boost::json::value* const content = each.as_object().if_contains("content");
-        content != nullptr && !content->is_null()) {
-      contents += work_field(each, "item") + "  " + value_text(*content) + '\n';
+    if (const boost::json::value& content = each.at("content"); !content.is_null()) {
+      contents += work_field(each, "item") + "  " + value_text(content) + '\n';
     }
-    const std::string reason =
-        each.as_object().contains("reason") ? work_field(each, "reason") : "";
-    const boost::json::value* const flag = each.as_object().if_contains("is_dropped");
-    const bool is_dropped = flag != nullptr ? flag->as_bool() : compat::is_reason_of_drop(reason);
+    const std::string reason = work_field(each, "reason");
+    const bool is_dropped = each.at("is_dropped").as_bool();
     const std::string ending = is_dropped ? reason : "unanswered at its time limit";
     if ((!reason.empty() && !is_dropped) || work_field(each, "state") == "failing") {
       contents += work_field(each, "item") + "  last failure: " +
@@ -118,11 +114,9 @@ int print_entity(const arguments& asked, boost::json::array items) {
 
 // Otherwise an overdue item would look stuck.
 void warn_of_pause(const boost::json::object& status) {
-  if (const boost::json::value* const notes = status.if_contains("notes")) {
-    for (const boost::json::value& each : notes->as_array()) {
-      if (each.as_string().starts_with("An import has paused")) {
-        std::cerr << "NOTE " << each.as_string().c_str() << '\n';
-      }
+  for (const boost::json::value& each : status.at("notes").as_array()) {
+    if (each.as_string().starts_with("An import has paused")) {
+      std::cerr << "NOTE " << each.as_string().c_str() << '\n';
     }
   }
 }
@@ -156,8 +150,7 @@ std::string value_text(const boost::json::value& value) {
 }
 
 std::string time_column(const boost::json::value& event) {
-  const boost::json::value* const time = event.as_object().if_contains("time");
-  return time == nullptr || time->is_null() ? "" : "  " + work_field(event, "time");
+  return event.at("time").is_null() ? "" : "  " + work_field(event, "time");
 }
 
 // The node stops waiting at its timeout.
@@ -193,7 +186,7 @@ int order_work(const arguments& asked) {
   } else {
     print((drops ? "Dropped " : "Retrying ") + work_field(items.at(0), "item") + ", a " +
           work_field(items.at(0), "message") + ".\n");
-    if (items.at(0).as_object().contains("reason") && !work_field(items.at(0), "reason").empty()) {
+    if (!work_field(items.at(0), "reason").empty()) {
       print(work_field(items.at(0), "reason") + '\n');
     }
   }

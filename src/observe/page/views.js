@@ -189,7 +189,7 @@ function memberRow(state, status, member) {
 async function cluster(state, get) {
   const status = await get("cluster");
   if (!status) return card("Cluster", "", soft("This program is not a node of a cluster."));
-  const missing = (status.missing ?? []).map((each) => ({ ...each, isMissing: true }));
+  const missing = status.missing.map((each) => ({ ...each, isMissing: true }));
   const members = [...status.members, ...missing].sort((left, right) => left.address.localeCompare(right.address));
   const found = findingsOf(state.overview).filter((each) => !LOCAL_KINDS.includes(each.kind));
   const types = status.shards.sort((left, right) => right.num_shards - left.num_shards);
