@@ -3,7 +3,6 @@
 #include <sstream>
 
 #include "casty/config/load.hpp"
-#include "config/deprecated.hpp"
 #include "config/schema.hpp"
 #include "config/toml.hpp"
 
@@ -87,7 +86,6 @@ std::string toml_text_of(const toml::table& table) {
 // Writes actors one by one, because toml++ sorts tables by name, and the first match applies.
 std::string to_toml(const configuration& from) {
   configuration shown = from;
-  detail::join_names(shown);
   shown.cluster.secret.reset();  // the text ends up in logs and bug reports
   shown.cluster.previous_secret.reset();
   shown.cluster.client_secret.reset();

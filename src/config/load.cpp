@@ -11,7 +11,6 @@
 #include <type_traits>
 #include <vector>
 
-#include "config/deprecated.hpp"
 #include "config/foreign_syntax.hpp"
 #include "config/name_pattern.hpp"
 #include "config/old_keys.hpp"
@@ -167,7 +166,7 @@ class reader {
   [[nodiscard]] std::string place() const {
     return path_.empty() ? std::string() : " in [" + path_.substr(0, shown_bytes_max) + "]";
   }
-  // The value of a key, which may have its old name. `key` becomes the name in the file.
+  // The value of a key, which may have its Python name. `key` becomes the name in the file.
   const toml::node* find(std::string_view& key) {
     known_.push_back(key);
     const auto renamed = std::ranges::find(renamed_keys, key, &renamed_key::key);
@@ -177,7 +176,7 @@ class reader {
     }
     renamed_.push_back(renamed->old_key);
     if (from_.contains(key)) {
-      report_problem(*old, in_quotes(renamed->old_key) + place() + " is the old name of " +
+      report_problem(*old, in_quotes(renamed->old_key) + place() + " is another name of " +
                                in_quotes(key) + ", which is set, too; remove one of them");
     }
     key = renamed->old_key;
@@ -513,7 +512,6 @@ configuration parse_config(std::string_view text, std::string_view file) {
   }
   made.warnings = detail::warnings_or_throw(std::move(problems), file);
   detail::note_places(whole, file, made);
-  detail::join_names(made);
   return made;
 }
 

@@ -1,5 +1,5 @@
 /// @file
-/// The keys of 1bf866f and of the Python library that have another name today, or no counterpart.
+/// The keys of the Python library that have another name here, or no counterpart.
 #pragma once
 
 #include <array>
@@ -15,7 +15,6 @@ struct renamed_key {
 };
 inline constexpr std::array renamed_keys{
     renamed_key{"overflow", "strategy"},
-    renamed_key{"unreachable_timeout_seconds", "unreachable_seconds"},
     renamed_key{"interval_seconds", "interval"},
     renamed_key{"ack_timeout_seconds", "ack_timeout"},
 };

@@ -206,7 +206,6 @@ void visit_keys(auto& v, maybe_const<cluster_settings> auto& settings) {
   v.value("seed_nodes", settings.seed_nodes, limits{});
   v.value("roles", settings.roles, limits{});
   v.value("version", settings.version, limits{});
-  v.value("level_max", settings.level_max, limits{6, 10});  // see cluster/membership/levels.hpp
   v.value("required_quorum", settings.required_quorum, limits{0, 10'000});
   v.value("start_timeout_seconds", settings.start_timeout_seconds, some_span);
   v.value("waits_for_started", settings.waits_for_started, limits{});

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 
-#include "config/deprecated.hpp"
 #include "config/name_pattern.hpp"
 #include "config/resolving.hpp"
 
@@ -30,11 +29,6 @@ void take(std::optional<Value>& value, const std::optional<Value>& below) {
   if (!value) {
     value = below;
   }
-}
-
-actor_settings joined(actor_settings settings) noexcept {
-  join_names(settings);
-  return settings;
 }
 
 duration seconds(double count) { return std::chrono::duration<double>(count); }
@@ -111,11 +105,7 @@ actor_settings settings_for(const configuration& from, std::string_view name) {
     return {};
   }
   const named_actor_settings* entry = name.empty() ? nullptr : detail::entry_for(from, name);
-  actor_settings settings = detail::joined(from.defaults);
-  if (entry != nullptr) {
-    settings = detail::joined(detail::inherit(detail::joined(entry->settings), settings));
-  }
-  return settings;
+  return entry == nullptr ? from.defaults : detail::inherit(entry->settings, from.defaults);
 }
 
 std::optional<mailbox> mailbox_of(const actor_settings& from) noexcept {
@@ -123,7 +113,7 @@ std::optional<mailbox> mailbox_of(const actor_settings& from) noexcept {
     return {};
   }
   return mailbox{.capacity = *from.mailbox.capacity,
-                 .overflow = detail::joined(from).mailbox.overflow.value_or(overflow::drop_new)};
+                 .overflow = from.mailbox.overflow.value_or(overflow::drop_new)};
 }
 
 std::optional<one_for_one_strategy> strategy_of(const actor_settings& from) {

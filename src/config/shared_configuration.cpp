@@ -4,14 +4,13 @@
 #include <cstdint>
 
 #include "casty/config/settings.hpp"
-#include "config/deprecated.hpp"
 
 namespace casty {
 
 namespace {
 
 struct counted : configuration {
-  explicit counted(const configuration& from) : configuration(from) { detail::join_names(*this); }
+  explicit counted(const configuration& from) : configuration(from) {}
   mutable std::atomic<std::uint32_t> ref_count{1};
 };
 

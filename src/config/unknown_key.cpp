@@ -38,7 +38,7 @@ std::string_view without_unit(std::string_view key) {
 }
 
 std::string remedy_for(std::string_view key, std::span<const std::string_view> known) {
-  std::string key_list = "known keys: ";
+  std::string key_list = "remove it, or use a known key: ";
   std::string_view nearest;
   std::size_t fewest = SIZE_MAX;
   for (const std::string_view each : known) {
@@ -49,6 +49,12 @@ std::string remedy_for(std::string_view key, std::span<const std::string_view> k
       nearest = each;
       fewest = changes;
     }
+  }
+  if (nearest.empty()) {  // the key may lack its last words
+    const std::string beginning = std::string(without_unit(key)) + '_';
+    const auto longer = std::ranges::find_if(
+        known, [&](std::string_view each) { return each.starts_with(beginning); });
+    nearest = longer == known.end() ? nearest : *longer;
   }
   return nearest.empty() ? key_list : "the nearest is '" + std::string(nearest) + "'";
 }

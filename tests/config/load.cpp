@@ -57,33 +57,34 @@ TEST_CASE("config/load: all values of an example file are read") {
         casty::mailbox_settings{100, casty::overflow::drop_oldest});
 }
 
-TEST_CASE("config/load: the keys of 1bf866f and of the Python library set their successors") {
-  const configuration old = parse_config(R"(
+TEST_CASE("config/load: the keys of the Python library set their counterparts") {
+  const configuration python = parse_config(R"(
     actors.a.mailbox = { capacity = 1, strategy = "drop_oldest" }
     defaults.replication.ack_timeout = 7.0
-    cluster = { unreachable_seconds = 3, gossip.interval = 4.0, heartbeat.interval = 0.25 }
+    cluster = { gossip.interval = 4.0, heartbeat.interval = 0.25 }
   )");
 
-  CHECK(old == parse_config(R"(
+  CHECK(python == parse_config(R"(
     actors.a.mailbox = { capacity = 1, overflow = "drop_oldest" }
     defaults.replication.ack_timeout_seconds = 7.0
-    cluster.unreachable_timeout_seconds = 3
     cluster.gossip.interval_seconds = 4.0
     cluster.heartbeat.interval_seconds = 0.25
   )"));
-  CHECK(old.warnings.empty());
+  CHECK(python.warnings.empty());
 }
 
-TEST_CASE("config/load: backpressure under the old key selects the policy that throws") {
-  const configuration old =
+TEST_CASE("config/load: backpressure under the Python key selects the policy that throws") {
+  const configuration python =
       parse_config("defaults.mailbox = { capacity = 1, strategy = 'backpressure' }");
 
-  CHECK(old.defaults.mailbox.overflow == casty::overflow::throw_error);
-  CHECK(old == parse_config("defaults.mailbox = { capacity = 1, overflow = 'throw_error' }"));
+  CHECK(python.defaults.mailbox.overflow == casty::overflow::throw_error);
+  CHECK(python == parse_config("defaults.mailbox = { capacity = 1, overflow = 'throw_error' }"));
 }
 
-TEST_CASE("config/load: the reference of 1bf866f loads, and its system logs the ignored key") {
-  const configuration old = load_config(source_file("tests/releases/1bf866f/reference.toml"));
+TEST_CASE("config/load: a system logs the Python key that has no effect") {
+  const configuration python = parse_config(
+      "[cluster.heartbeat]\n"
+      "availability_check_interval = 2.0\n");
   std::string logged;
 
   {
@@ -92,14 +93,14 @@ TEST_CASE("config/load: the reference of 1bf866f loads, and its system logs the 
          .log = casty::log_level::warning,
          .log_to =
              [&](const casty::log_line& line) { logged += line.fields.begin()->value.text(); },
-         .config = old});
+         .config = python});
   }
 
-  REQUIRE(old.warnings.size() == 1);
-  CHECK(old.warnings[0].find("1: 'availability_check_interval' in [cluster.heartbeat] has no "
+  REQUIRE(python.warnings.size() == 1);
+  CHECK(python.warnings[0].find("1: 'availability_check_interval' in [cluster.heartbeat] has no "
                              "effect") != std::string::npos);
-  CHECK(logged.find(old.warnings[0]) != std::string::npos);
-  CHECK(parse_config(casty::to_toml(old)) == old);
+  CHECK(logged.find(python.warnings[0]) != std::string::npos);
+  CHECK(parse_config(casty::to_toml(python)) == python);
 }
 
 TEST_CASE("config/load: an empty file gives the defaults") {
@@ -152,7 +153,7 @@ TEST_CASE("config/load: the reference has every key, each with its default") {
   CHECK(made.log == plain.log);
   CHECK(made.cluster == plain.cluster);
   CHECK(made.actors.empty());
-  // These defaults differ between hosted types, the older form and distributed data.
+  // These defaults differ between hosted types, `behaviors::sharded` and distributed data.
   CHECK_FALSE(made.defaults.replication.replicas.has_value());
   CHECK_FALSE(made.defaults.sharding.num_shards.has_value());
   CHECK(made.defaults.dispatcher == casty::dispatcher::shared);

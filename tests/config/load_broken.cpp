@@ -20,7 +20,8 @@ struct Broken {
 constexpr Broken broken[] = {
     {"sytem.name = \"x\"\n", 1, 1, "unknown key 'sytem'; the nearest is 'system'"},
     {"[gossip]\n", 1, 2,
-     "unknown key 'gossip'; known keys: system, log, defaults, cluster, observe, actors"},
+     "unknown key 'gossip'; remove it, or use a known key: system, log, defaults, cluster, "
+     "observe, actors"},
     {"[system]\nnam = \"x\"\n", 2, 1, "unknown key 'nam' in [system]; the nearest is 'name'"},
     {"[log]\nlevels = \"info\"\n", 2, 1, "unknown key 'levels' in [log]; the nearest is 'level'"},
     {"[defaults]\nmailboxes = {}\n", 2, 1,
@@ -38,20 +39,23 @@ constexpr Broken broken[] = {
     {"[cluster]\nprevious_client_secret = 'a'\nprevious_client_secret_file = 'b'\n", 3, 31,
      "'previous_client_secret' and 'previous_client_secret_file' are both set; remove one of them"},
     {"[cluster]\nseeds = []\n", 2, 1,
-     "unknown key 'seeds' in [cluster]; known keys: host, port, advertise, "
+     "unknown key 'seeds' in [cluster]; remove it, or use a known key: host, port, advertise, "
      "secret, previous_secret, client_secret, previous_client_secret, secret_file, "
      "previous_secret_file, client_secret_file, previous_client_secret_file, clients_max, "
      "clients_may_erase, "
      "insecure, unreachable_timeout_seconds, address_map, seed_nodes, "
-     "roles, version, level_max, "
+     "roles, version, "
      "required_quorum, start_timeout_seconds, waits_for_started, started_after_seconds, "
      "awaits_import, "
      "data_dir, storage, zone, profile, log, tls, gossip, "
      "heartbeat, failure_detector"},
+    {"[cluster]\nunreachable_seconds = 3\n", 2, 1,
+     "unknown key 'unreachable_seconds' in [cluster]; the nearest is "
+     "'unreachable_timeout_seconds'"},
     {"[cluster.gossip]\ninterva1 = 1\n", 2, 1,
      "unknown key 'interva1' in [cluster.gossip]; the nearest is 'interval_seconds'"},
     {"[cluster.heartbeat]\n\n  pause = 1\n", 3, 3,
-     "unknown key 'pause' in [cluster.heartbeat]; known keys: interval_seconds"},
+     "unknown key 'pause' in [cluster.heartbeat]; remove it, or use a known key: interval_seconds"},
     {"[cluster.failure_detector]\ntreshold = 8\n", 2, 1,
      "unknown key 'treshold' in [cluster.failure_detector]; the nearest is 'threshold'"},
     {"[actors.orders]\nmailbx = {}\n", 2, 1,
@@ -148,16 +152,16 @@ constexpr Broken broken[] = {
 };
 
 // An error uses the name that the file has.
-constexpr Broken outdated[] = {
+constexpr Broken python_keys[] = {
     {"[defaults.mailbox]\nstrategy = \"drop\"\n", 2, 12,
      "'drop' is not a valid strategy in [defaults.mailbox]; it must be one of drop_new, "
      "drop_oldest, backpressure, throw_error"},
     {"[cluster.gossip]\ninterval = 1\ninterval_seconds = 2\n", 2, 12,
-     "'interval' in [cluster.gossip] is the old name of 'interval_seconds', which is set, too; "
+     "'interval' in [cluster.gossip] is another name of 'interval_seconds', which is set, too; "
      "remove one of them"},
     {"[cluster.gossip]\navailability_check_interval = 2.0\n", 2, 1,
-     "unknown key 'availability_check_interval' in [cluster.gossip]; known keys: interval_seconds, "
-     "fanout"},
+     "unknown key 'availability_check_interval' in [cluster.gossip]; remove it, or use a known "
+     "key: interval_seconds, fanout"},
 };
 
 constexpr Broken stray_letters[] = {
@@ -216,8 +220,13 @@ TEST_CASE("config/load_broken: an error has the place of the mistake and its rem
   check_errors(broken);
 }
 
-TEST_CASE("config/load_broken: a key of earlier versions is checked like its successor") {
-  check_errors(outdated);
+TEST_CASE("config/load_broken: a key of the Python library is checked like its counterpart") {
+  check_errors(python_keys);
+}
+
+TEST_CASE("config/load_broken: the error for a key without a near one says to remove it") {
+  CHECK(error_in("[cluster]\nlevel_max = 9\n")
+            .starts_with("casty.toml:2:1: unknown key 'level_max' in [cluster]; remove it, or"));
 }
 
 TEST_CASE("config/load_broken: an address with a space or a comma is refused, with the cause") {

@@ -15,18 +15,12 @@
 #include "casty/config/agreed_log_settings.hpp"
 #include "casty/config/cluster_profile.hpp"
 #include "casty/config/safe_defaults.hpp"
-#include "casty/core/deprecated.hpp"
 #include "casty/core/dispatcher.hpp"
 #include "casty/core/log_level.hpp"
 #include "casty/core/mailbox.hpp"
 #include "casty/core/supervision.hpp"
 
 namespace casty {
-
-// A deprecated field is a copy of its successor, and replaces it if a program changes it. The field
-// `copied_...` tells casty whether that has happened. Implicit constructors use both.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 
 /// `[system]`
 struct system_settings {
@@ -52,10 +46,8 @@ struct log_settings {
 struct mailbox_settings {
   std::optional<std::uint32_t> capacity = {};    ///< messages that may wait; 0, the default: any
   std::optional<casty::overflow> overflow = {};  ///< drop_new
-  CASTY_DEPRECATED_FIELD("use overflow") std::optional<casty::overflow> strategy = {};
-  std::optional<casty::overflow> copied_strategy = {};
 
-  friend bool operator==(const mailbox_settings&, const mailbox_settings&);
+  friend bool operator==(const mailbox_settings&, const mailbox_settings&) = default;
 };
 
 /// `supervision`. If any key is set, the strategy applies to every actor whose code has no strategy
@@ -96,11 +88,9 @@ struct replication_settings {
   std::optional<std::uint32_t> replicas = {};      ///< 2 for `host` and distributed data, else 0
   std::optional<std::uint32_t> min_acks = {};      ///< not set: all replicas that are in sync
   std::optional<double> ack_timeout_seconds = {};  ///< 5
-  CASTY_DEPRECATED_FIELD("use ack_timeout_seconds") std::optional<double> ack_timeout = {};
-  std::optional<double> copied_ack_timeout = {};
-  std::optional<bool> serves_alone = {};  ///< false
+  std::optional<bool> serves_alone = {};           ///< false
 
-  friend bool operator==(const replication_settings&, const replication_settings&);
+  friend bool operator==(const replication_settings&, const replication_settings&) = default;
 };
 
 /// `[defaults]`, `[actors.NAME]`, and the result of `settings_for`.
@@ -136,21 +126,16 @@ struct named_actor_settings {
 struct gossip_settings {
   double interval_seconds = 1;
   std::uint32_t fanout = 3;  ///< members that are contacted per interval
-  CASTY_DEPRECATED_FIELD("use interval_seconds") double interval = 1;
-  double copied_interval = 1;
 
-  friend bool operator==(const gossip_settings&, const gossip_settings&);
+  friend bool operator==(const gossip_settings&, const gossip_settings&) = default;
 };
 
 /// `[cluster.heartbeat]`. All members use the values that the founder with the first address had
 /// when the cluster formed.
 struct heartbeat_settings {
   double interval_seconds = 0.5;
-  CASTY_DEPRECATED_FIELD("has no effect") double availability_check_interval = 2;
-  CASTY_DEPRECATED_FIELD("use interval_seconds") double interval = 0.5;
-  double copied_interval = 0.5;
 
-  friend bool operator==(const heartbeat_settings&, const heartbeat_settings&);
+  friend bool operator==(const heartbeat_settings&, const heartbeat_settings&) = default;
 };
 
 /// `[cluster.failure_detector]`. All members use the values of one founder, as for `heartbeat`. A
@@ -186,7 +171,6 @@ struct cluster_settings {
   std::optional<std::string> previous_secret = {};  ///< also accepted, while the secret changes
   bool insecure = false;  ///< allows other machines to connect without secret and certificates
   double unreachable_timeout_seconds = 10;  ///< a node that is unreachable for longer is lost
-  CASTY_DEPRECATED_FIELD("use unreachable_timeout_seconds") double unreachable_seconds = 10;
   /// Addresses that other nodes advertise, and where this node reaches them instead.
   std::map<std::string, std::string> address_map = {};
   tls_settings tls = {};
@@ -202,7 +186,6 @@ struct cluster_settings {
   heartbeat_settings heartbeat = {};
   failure_detector_settings failure_detector = {};
   std::optional<std::string> zone = {};  ///< for the placement of copies; without it, the host
-  double copied_unreachable_seconds = 10;
   agreed_log_settings log = {};
   bool waits_for_started = false;     ///< see `cluster_options`
   double started_after_seconds = 60;  ///< likewise
@@ -218,11 +201,10 @@ struct cluster_settings {
   std::optional<std::string> client_secret_file = {};
   std::optional<std::string> previous_client_secret_file = {};
 
-  std::optional<std::uint32_t> level_max = {};  ///< see `cluster_options`
-  bool clients_may_erase = true;                ///< likewise
-  std::optional<std::string> storage = {};      ///< likewise
+  bool clients_may_erase = true;            ///< see `cluster_options`
+  std::optional<std::string> storage = {};  ///< likewise
 
-  friend bool operator==(const cluster_settings&, const cluster_settings&);
+  friend bool operator==(const cluster_settings&, const cluster_settings&) = default;
 };
 
 /// The defaults of `[cluster]` for a profile. `profile = "fast"` in a file changes the defaults of
@@ -262,8 +244,6 @@ struct configuration {
            left.cluster == right.cluster && left.observe == right.observe;
   }
 };
-
-#pragma GCC diagnostic pop
 
 /// Returns the settings for the actor with this name. For each key, the actor's own entry takes
 /// precedence over the defaults.
