@@ -202,7 +202,7 @@ compile_fail_programs = [
   'persistence/event_sourcing_copied_state.cpp',
   'persistence/verdict_rejection_discarded.cpp',
   'persistence/entity_each_changes_copy.cpp',
-  'persistence/entity_otherwise_not_called.cpp',
+  'persistence/entity_otherwise_actor_context.cpp',
   'persistence/entity_otherwise_takes_event.cpp',
   'persistence/event_sourcing_forgotten_reply.cpp',
   'persistence/entity_read_only_command.cpp',

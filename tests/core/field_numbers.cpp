@@ -161,14 +161,7 @@ static_assert(keeps_value<double>(exact_integers_max) &&
               !keeps_value<double>(exact_integers_max + 1));
 static_assert(keeps_value<double>(INT64_MIN) && !keeps_value<double>(INT64_MAX));
 static_assert(!keeps_value<float>(UINT64_MAX));
-static_assert(keeps_value<std::int64_t>(-0x1p63) && !keeps_value<std::int64_t>(0x1p63));
-static_assert(keeps_value<std::uint64_t>(0x1p63) && !keeps_value<std::uint64_t>(0x1p64));
-static_assert(keeps_value<unsigned>(-0.0) && !keeps_value<unsigned>(-1.0) &&
-              !keeps_value<int>(0.5));
-static_assert(!keeps_value<int>(std::numeric_limits<double>::quiet_NaN()));
 static_assert(keeps_value<std::uint64_t>(INT64_MAX) && !keeps_value<std::uint64_t>(INT64_MIN));
 static_assert(!keeps_value<std::int64_t>(UINT64_MAX) && !keeps_value<std::int8_t>(128));
-static_assert(keeps_value<bool>(1) && !keeps_value<bool>(2) && !keeps_value<bool>(-1));
-static_assert(keeps_value<bool>(1.0) && !keeps_value<bool>(2.0) && !keeps_value<bool>(0.5));
 
 }  // namespace

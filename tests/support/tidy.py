@@ -201,7 +201,7 @@ def wrong_folder_arrows(tree):
     for layer, folders in (("runtime", RUNTIME), ("cluster", CLUSTER)):
         for name in tree.under(f"src/{layer}/"):
             folder = name.split("/")[2]
-            if folder == "compat":  # it serves all of them
+            if folder == "previous":  # it serves all of them
                 continue
             if folder not in folders:
                 yield f"{name}: '{folder}' is not a folder of the {layer}"
@@ -239,10 +239,9 @@ def vague_names(tree):
     for name in tree.under("include/", "src/"):
         code = tree.code[name]
         for match in VAGUE_NAME.finditer(code):
-            declaration = code[code.rfind(";", 0, match.start()) + 1 : match.start()]
             if match[1] == "local_worker_id":  # a spawn reads `{.on = &gui}`
                 continue
-            if match[1] not in KEYWORDS and "CASTY_DEPRECATED_FIELD" not in declaration:
+            if match[1] not in KEYWORDS:
                 line = code.count("\n", 0, match.start(2)) + 1
                 yield f"{name}:{line}: '{match[2]}' does not say what it holds"
 

@@ -9,8 +9,7 @@
 /// - Any other number may be a constant. An `int` converts to all number types except `bool`, a
 ///   `double` to floating-point types, and other integers to types of at least their size. If the
 ///   value does not fit, the call throws.
-/// - All other conversions between numbers are deprecated. They also throw if the value does not
-///   fit.
+/// - All other conversions between numbers are compile errors.
 #pragma once
 
 #include <limits>
@@ -19,10 +18,10 @@
 #include <type_traits>
 #include <utility>
 
-#include "casty/core/deprecated.hpp"
 #include "casty/core/detail/dangling_views.hpp"
 #include "casty/core/detail/diagnostic.hpp"
 #include "casty/core/detail/field_probes.hpp"
+#include "casty/core/detail/warning.hpp"
 #include "casty/meta/initializers.hpp"
 #include "casty/meta/type_name.hpp"
 
@@ -35,6 +34,15 @@ struct arguments_do_not_fit_the_fields_of : detail::diagnostic {
   static_assert(detail::is_free_of<arguments_do_not_fit_the_fields_of>,
                 "casty::actor_ref: the arguments do not initialize the fields of the message; pass "
                 "a value of each field's type, in order, and leave out the reply_to of an ask");
+};
+
+// diagnostic
+/// Diagnostic for a number whose field cannot hold all values of the number's type.
+template <class Message, class Number>
+struct number_may_not_fit_the_field_of : detail::diagnostic {
+  static_assert(detail::is_free_of<number_may_not_fit_the_field_of>,
+                "casty::actor_ref: the number may not fit the field of the message; convert it "
+                "with static_cast, or give the field a wider type");
 };
 
 namespace detail {
@@ -71,12 +79,9 @@ template <class Integer, class Real>
 
 template <class Field, class Number>
 [[nodiscard]] constexpr bool keeps_value(Number number) noexcept {
-  if constexpr (std::is_floating_point_v<Number> && std::is_floating_point_v<Field>) {
+  if constexpr (std::is_floating_point_v<Number>) {  // then so is `Field`
     const auto is_finite = [](auto value) { return value - value == 0; };
     return is_finite(static_cast<Field>(number)) || !is_finite(number);
-  } else if constexpr (std::is_floating_point_v<Number>) {
-    return detail::is_in_range<Field>(number) &&
-           static_cast<Number>(static_cast<Field>(number)) == number;
   } else if constexpr (std::is_floating_point_v<Field>) {
     const auto rounded = static_cast<Field>(number);
     return detail::is_in_range<Number>(rounded) && static_cast<Number>(rounded) == number;
@@ -114,32 +119,19 @@ struct field_number {
   number value;
 };
 
-// Converts to any number type.
-template <class Message, class Number>
-struct narrowed_number {
-  template <class Field>
-    requires std::is_arithmetic_v<Field>
-  operator Field() const {
-    return detail::checked_number<Message, Field>(value);
-  }
-
-  Number value;
-};
-
 // Passes the argument for the field at `Position`; converts it only if it would narrow.
 template <class Message, unsigned Position, class... Arguments, class Argument>
 constexpr decltype(auto) pass_field(Argument&& argument) {
   using positions = std::make_integer_sequence<unsigned, sizeof...(Arguments)>;
   using converted = field_number<Message, Argument>;
-  using narrowed = narrowed_number<Message, std::remove_cvref_t<Argument>>;
   if constexpr (!is_number<Argument> ||
                 fits_at<Message, Argument, Position, positions, Arguments...>) {
     return static_cast<Argument&&>(argument);
   } else if constexpr (fits_at<Message, converted, Position, positions, Arguments...>) {
     return converted{argument};
   } else {
-    detail::warn<narrow_number_for_field<Message, std::remove_cvref_t<Argument>>>();
-    return narrowed{argument};
+    number_may_not_fit_the_field_of<Message, std::remove_cvref_t<Argument>>::see();
+    return any_number{};  // prevents a second error
   }
 }
 

@@ -126,6 +126,16 @@ struct handler_takes_another_state_than : detail::diagnostic {
 };
 
 // diagnostic
+/// Diagnostic for a handler that takes the state by value, and returns neither the next state nor a
+/// behavior. Its changes would be lost.
+template <class Message, class State>
+struct handler_changes_only_a_copy_of_the_state : detail::diagnostic {
+  static_assert(detail::is_free_of<handler_changes_only_a_copy_of_the_state>,
+                "casty::behaviors::with_state: a handler takes a copy of the state, so its changes "
+                "would be lost; take State&, or const State& to read it");
+};
+
+// diagnostic
 /// Diagnostic for a handler outside of `on_command` that takes a `command_context`.
 template <class Message>
 struct command_context_is_only_for_on_command : detail::diagnostic {

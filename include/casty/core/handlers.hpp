@@ -48,6 +48,7 @@ enum class defect : std::uint8_t {
   by_reference,
   arguments,
   result,
+  copies_state,
   rest_arguments,
   rest_result,
   each_arguments,
@@ -140,8 +141,7 @@ template <class Type, class Result, class Protocol, class State>
 concept copies_state = __is_same(Type, State) && rules<State>::changes_in_place &&
                        (__is_same(Result, outcome) || !is_result<Result, Protocol, State>);
 
-template <class Parameter, class Result, bool Context, bool State, defect Defect,
-          bool CopiesState = false>
+template <class Parameter, class Result, bool Context, bool State, defect Defect>
 struct shape {
   using first = void;  // the first of several parameters
   using state_parameter = void;
@@ -151,17 +151,18 @@ struct shape {
   static constexpr bool takes_context = Context;
   static constexpr bool takes_state = State;
   static constexpr defect flaw = Defect;
-  static constexpr bool copies_state = CopiesState;
 };
 
-template <class Parameter, bool IsMutable, bool ArgumentsFit, bool ResultFits>
+template <class Parameter, bool IsMutable, bool ArgumentsFit, bool ResultFits,
+          bool CopiesState = false>
 inline constexpr defect defect_of =
     !ArgumentsFit ? defect::arguments
     : IsMutable   ? defect::is_mutable
     : std::is_lvalue_reference_v<Parameter> && !std::is_const_v<std::remove_reference_t<Parameter>>
         ? defect::by_reference
-    : ResultFits ? defect::none
-                 : defect::result;
+    : !ResultFits ? defect::result
+    : CopiesState ? defect::copies_state
+                  : defect::none;
 
 template <class Protocol, class State, class Signature, class Arguments>
 struct shape_from : shape<void, typename Signature::result, false, false, defect::arguments> {};
@@ -178,8 +179,8 @@ struct shape_from<Protocol, State, Signature, meta::type_list<First, Message>>
             is_state<First, State>,
             defect_of<Message, Signature::is_mutable,
                       is_context<First, Protocol, State> || is_state<First, State>,
-                      is_result_for<typename Signature::result, Message, Protocol, State>>,
-            copies_state<First, typename Signature::result, Protocol, State>> {
+                      is_result_for<typename Signature::result, Message, Protocol, State>,
+                      copies_state<First, typename Signature::result, Protocol, State>>> {
   using first = First;
   using state_parameter = First;
 };
@@ -189,8 +190,8 @@ struct shape_from<Protocol, State, Signature, meta::type_list<First, Second, Mes
     : shape<Message, typename Signature::result, true, true,
             defect_of<Message, Signature::is_mutable,
                       is_context<First, Protocol, State> && is_state<Second, State>,
-                      is_result_for<typename Signature::result, Message, Protocol, State>>,
-            copies_state<Second, typename Signature::result, Protocol, State>> {
+                      is_result_for<typename Signature::result, Message, Protocol, State>,
+                      copies_state<Second, typename Signature::result, Protocol, State>>> {
   using first = First;
   using state_parameter = Second;
 };

@@ -69,7 +69,7 @@ using joined = typename decltype(boost::hana::metafunction<detail::merged_protoc
 ///
 ///     behaviors::stash<casty::without<Orders, Cancel>>
 template <class Protocol, class... Parts>
-using without = typename detail::reduced_protocol<
-    messages_of<Protocol>, meta::merge<messages_of<Parts>..., meta::type_list<Parts>...>>::type;
+using without = typename detail::reduced_protocol<messages_of<Protocol>,
+                                                  meta::merge<messages_of<Parts>...>>::type;
 
 }  // namespace casty

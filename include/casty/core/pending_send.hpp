@@ -10,7 +10,6 @@
 #include <new>
 #include <utility>
 
-#include "casty/core/deprecated.hpp"
 #include "casty/core/detail/envelope.hpp"
 #include "casty/core/detail/own_awaitable.hpp"
 

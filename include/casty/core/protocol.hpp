@@ -5,8 +5,8 @@
 #include <cstddef>
 #include <type_traits>
 
-#include "casty/core/deprecated.hpp"
 #include "casty/core/detail/diagnostic.hpp"
+#include "casty/core/detail/warning.hpp"
 #include "casty/meta/type_list.hpp"
 
 namespace casty {
@@ -51,6 +51,15 @@ struct protocol_holds_what_is_no_message : detail::diagnostic {
 };
 
 // diagnostic
+/// Diagnostic for a protocol that lists other protocols in place of their messages.
+template <class... Nested>
+struct protocol_holds_a_protocol : detail::diagnostic {
+  static_assert(detail::is_free_of<protocol_holds_a_protocol>,
+                "casty::protocol: a listed type is a protocol, and not a message; combine "
+                "protocols with casty::joined");
+};
+
+// diagnostic
 /// Diagnostic for handlers of a protocol whose definition the source file lacks.
 template <class Protocol>
 struct protocol_is_only_declared : detail::diagnostic {
@@ -77,17 +86,16 @@ template <class List, class... Messages>
 inline constexpr bool contains_all<List, meta::type_list<Messages...>> =
     meta::all_of<meta::contains<List, Messages>...>;
 
-// `used` instantiates the function with its class, which gives the warning.
-template <class... Messages>
-struct nesting_protocol : legal_protocol {
-  [[gnu::used]] static void warn() { detail::warn<list_protocol_as_message<Messages...>>(); }
-};
-
 template <bool HoldsMessages, bool Distinct, class... Messages>
 struct checked_protocol {
-  using type = std::conditional_t<meta::any_of<__is_base_of(legal_protocol, Messages)...>,
-                                  nesting_protocol<Messages...>, legal_protocol>;
+  using type = legal_protocol;
 };
+
+template <class... Messages>
+  requires meta::any_of<__is_base_of(legal_protocol, Messages)...>
+struct checked_protocol<true, true, Messages...>
+    : applied<protocol_holds_a_protocol,
+              meta::concat<meta::list_if<__is_base_of(legal_protocol, Messages), Messages>...>> {};
 
 template <bool Distinct, class... Messages>
 struct checked_protocol<false, Distinct, Messages...>

@@ -13,6 +13,15 @@
 
 namespace casty {
 
+// diagnostic
+/// Diagnostic for a reply whose type cannot hold all values of the argument's type.
+template <class Reply, class Value>
+struct value_may_not_fit_the_reply : detail::diagnostic {
+  static_assert(detail::is_free_of<value_may_not_fit_the_reply>,
+                "casty::reply_to: the value may not fit the reply; convert it with static_cast, "
+                "or give the reply a wider type");
+};
+
 namespace detail {
 
 struct reply_access;
@@ -84,9 +93,6 @@ class reply_to {
   /// The replies of an event-sourced actor to a command are sent after the events of the command
   /// have become durable.
   void tell(Reply reply) const {
-    if constexpr (detail::has_old_names<Reply>) {
-      join_names(reply);
-    }
     if (table_ == of_ask) {
       table_ = spent;
       detail::ask_state* const asker = block();
@@ -112,12 +118,7 @@ class reply_to {
     } else if constexpr (!detail::is_number<Value> && requires { Reply{std::declval<Value>()}; }) {
       tell(Reply{std::forward<Value>(value)});
     } else {
-      detail::warn<detail::narrow_value_for_reply<Reply, std::remove_cvref_t<Value>>>();
-      if constexpr (detail::is_number<Value> || std::is_enum_v<std::remove_cvref_t<Value>>) {
-        tell(detail::checked_number<reply_to, Reply>(+value));
-      } else {
-        tell(static_cast<Reply>(std::forward<Value>(value)));
-      }
+      value_may_not_fit_the_reply<Reply, std::remove_cvref_t<Value>>::see();
     }
   }
   /// Gives a warning, because the reply is a view, and would outlive the temporary `owner`.

@@ -79,9 +79,6 @@ template <class State, class OnEvent, class OnCommand, class... Calls>
                                              typename OnEvent::types{}, messages_of<events>{})),
                                          decltype(code::rules::template check<Calls...>(
                                              messages_of<commands>{}))>::type;
-  if constexpr (code::rules::has_skipped_rest) {
-    detail::warn<detail::otherwise_is_never_called<commands>>();
-  }
   if constexpr (!std::is_same_v<flaw, detail::no_complaint>) {
     decltype(explain(flaw{}))::see();
     return entity_behavior<commands>(nullptr);

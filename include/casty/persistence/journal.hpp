@@ -15,7 +15,6 @@
 
 #include "casty/core/error.hpp"
 #include "casty/core/reply_to.hpp"
-#include "casty/persistence/deprecated.hpp"
 #include "casty/wire/codec.hpp"
 
 namespace casty {
@@ -109,10 +108,6 @@ struct journal_status {
   [[nodiscard]] bool failed() const noexcept { return failure != errc{}; }
 };
 
-// Implicit constructors use the deprecated fields.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
-
 /// Consecutive events of one entity.
 struct event_page {
   journal_status status = {};
@@ -121,7 +116,6 @@ struct event_page {
   /// The highest sequence number that was ever written for the entity, whether the event is on this
   /// page, on a later one, or deleted. 0 if there never was an event.
   std::uint64_t last = 0;
-  CASTY_DEPRECATED_FIELD("use status") detail::old_status<journal_status> verdict = {};
 };
 
 /// The state of an entity after the event `sequence`.
@@ -133,14 +127,12 @@ struct stored_snapshot {
 struct snapshot_result {
   journal_status status = {};
   std::optional<stored_snapshot> newest = {};
-  CASTY_DEPRECATED_FIELD("use status") detail::old_status<journal_status> verdict = {};
 };
 
 /// Names of entities, in the order of their bytes.
 struct entity_page {
   journal_status status = {};
   std::vector<std::string> entities;  ///< empty after the last name
-  CASTY_DEPRECATED_FIELD("use status") detail::old_status<journal_status> verdict = {};
 };
 
 /// An event of any entity, with its position in the whole journal.
@@ -154,10 +146,7 @@ struct positioned_event {
 struct event_stream_page {
   journal_status status = {};
   std::vector<positioned_event> events;  ///< empty after the last event
-  CASTY_DEPRECATED_FIELD("use status") detail::old_status<journal_status> verdict = {};
 };
-
-#pragma GCC diagnostic pop
 
 /// A writer of a group of entities, such as a node that owns a shard of them. Each new owner has a
 /// higher epoch.

@@ -111,11 +111,6 @@ template <class EventProtocol, class... Handlers>
     Handlers... handlers) {
   return {detail::handlers_of<EventProtocol, Handlers...>::flat::take(handlers...)};
 }
-template <class EventProtocol, class... Handlers>
-[[nodiscard, deprecated("use casty::on_positioned_event")]] auto on_placed_event(
-    Handlers... handlers) {
-  return casty::on_positioned_event<EventProtocol>(std::move(handlers)...);
-}
 
 /// The parts of a projection, for `behaviors::project`.
 template <class OnEvent>

@@ -157,11 +157,6 @@ class actor_context {
   auto ask(const Ref<Other>& ref, Fields&&... fields) {
     return detail::ask_with_fields<pending, Message>(actor_, ref, std::forward<Fields>(fields)...);
   }
-  template <class Message, class Other, class... Fields>
-  [[deprecated("leave out the protocol: ask<Request>(ref)")]] auto ask(
-      const std::type_identity_t<actor_ref<Other>>& ref, Fields&&... fields) {
-    return ask<Message>(ref, std::forward<Fields>(fields)...);
-  }
   /// Sends the request that `make` returns. `make` receives the `reply_to` as its argument.
   template <class Other, class Make, detail::if_takes_reply<Make> = 0>
   auto ask(const actor_ref<Other>& ref, Make make) {

@@ -8,7 +8,6 @@
 #include <cstdint>
 
 #include "casty/core/duration.hpp"
-#include "casty/runtime/deprecated.hpp"
 
 namespace casty {
 
@@ -32,10 +31,6 @@ class random {
   [[nodiscard]] virtual std::uint64_t next() noexcept = 0;
 };
 
-// A function calls its deprecated name, which a program may override in its place.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
-
 /// The workers of a system, as its scheduler sees them. Each worker runs its own actors.
 class worker_loop {
  public:
@@ -51,17 +46,13 @@ class worker_loop {
   /// Runs one turn of an actor of the worker. Returns false if there was nothing to do.
   virtual bool step(unsigned worker) noexcept = 0;
   /// True when the worker has ended: the system is terminating, and all actors of the worker have
-  /// stopped. An implementation must override it.
-  [[nodiscard]] virtual bool has_ended(unsigned worker) const noexcept { return ended(worker); }
+  /// stopped.
+  [[nodiscard]] virtual bool has_ended(unsigned worker) const noexcept = 0;
   /// True while the worker has nothing to do: no message waits, and no actor has work. Call it on
   /// the thread that steps the worker.
   [[nodiscard]] virtual bool is_idle(unsigned /*worker*/) const noexcept { return false; }
   /// The time at which the next timer of the worker expires; `duration::max()` if there is none.
   [[nodiscard]] virtual duration next_due(unsigned worker) const noexcept = 0;
-
-  [[nodiscard, deprecated("use has_ended")]] virtual bool ended(unsigned worker) const noexcept {
-    return has_ended(worker);
-  }
 };
 
 /// A source of I/O events, such as a network, which workers poll between turns.
@@ -69,15 +60,13 @@ class io_driver {
  public:
   virtual ~io_driver() = default;
   /// Handles pending events without waiting. Returns false if there were none, or if another thread
-  /// is handling them. An implementation must override it.
-  virtual bool poll() noexcept { return look(); }
+  /// is handling them.
+  virtual bool poll() noexcept = 0;
   /// Like `poll`, but waits for events until `deadline` or `interrupt`. May return false
   /// immediately if another thread is handling them.
   virtual bool wait(duration deadline) noexcept = 0;
   /// Ends the current `wait`, or the next one. From any thread.
   virtual void interrupt() noexcept = 0;
-
-  [[deprecated("use poll")]] virtual bool look() noexcept { return poll(); }
 };
 
 /// Provides the threads of the workers, and decides which actor runs next.
@@ -104,11 +93,11 @@ class scheduler {
   virtual void park(unsigned worker, duration deadline) noexcept = 0;
   /// Sets the driver that the first worker polls when it is idle. Null removes the driver: after
   /// the call, the worker no longer uses it. A scheduler may leave the polling to other threads.
-  virtual void set_io_driver(io_driver* from) noexcept { attend(from); }
+  virtual void set_io_driver(io_driver* /*from*/) noexcept {}
   /// Polls the driver without waiting. Called by the first worker between turns.
-  virtual void poll() noexcept { look(); }
+  virtual void poll() noexcept {}
   /// True if `park` of the first worker waits for events of the driver. Called by the first worker.
-  [[nodiscard]] virtual bool has_io_driver() const noexcept { return attends(); }
+  [[nodiscard]] virtual bool has_io_driver() const noexcept { return false; }
 
   /// Blocks a thread that does not run actors while the atomic `word` equals `value`. Returns false
   /// if it still does at `deadline`. May return true early; the caller checks the word again.
@@ -129,15 +118,7 @@ class scheduler {
   /// cost of a turn does not depend on their number.
   [[nodiscard]] virtual turn choose(unsigned /*runnable*/) noexcept { return {}; }
   static constexpr unsigned choices_max = 64;
-
-  [[deprecated("use set_io_driver")]] virtual void attend(io_driver* /*from*/) noexcept {}
-  [[deprecated("use poll")]] virtual void look() noexcept {}
-  [[nodiscard, deprecated("use has_io_driver")]] virtual bool attends() const noexcept {
-    return false;
-  }
 };
-
-#pragma GCC diagnostic pop
 
 /// The interfaces on which an actor system runs. They are not owned, and must outlive the system.
 struct platform {

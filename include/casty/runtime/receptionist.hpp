@@ -78,9 +78,6 @@ void find_services(system_services* system, const shared<key_record>& key, ask_s
 
 struct service_access;
 
-template <class Protocol>
-struct service_tag : protocol_tag<Protocol> {};
-
 }  // namespace detail
 
 /// Names a service that actors of `Protocol` offer. Two keys are equal if both their names and
@@ -90,7 +87,7 @@ class service_key {
  public:
   explicit service_key(std::string_view name)
       : key_(detail::make_key(name, detail::identity_of<Protocol>())) {
-    register_protocol(detail::service_tag<Protocol>{});
+    register_protocol(detail::protocol_tag<Protocol>{});
   }
 
   [[nodiscard]] std::string_view name() const noexcept { return detail::name_of(key_.get()); }

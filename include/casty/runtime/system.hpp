@@ -47,8 +47,6 @@ struct any_protocol {
   template <class Protocol>
   any_protocol(protocol_tag<Protocol> /*protocol*/) noexcept {}
 };
-template <class Protocol>
-struct name_tag : protocol_tag<Protocol> {};  // of an actor that is spawned with a name
 inline void register_protocol(any_protocol /*protocol*/) noexcept {}
 
 // Warns if the program runs with the address sanitizer, and casty does not annotate its containers.
@@ -97,7 +95,7 @@ class actor_system {
   template <class Protocol>
   actor_ref<Protocol> spawn(behavior<Protocol> first, std::string_view name,
                             const spawn_options& options = {}) {
-    register_protocol(detail::name_tag<Protocol>{});
+    register_protocol(detail::protocol_tag<Protocol>{});
     const detail::actor_handle made = detail::spawn_top(services_, std::move(first), name, options);
     if (!name.empty()) {
       detail::publish_actor(services_, made, detail::identity_of<Protocol>());
@@ -137,11 +135,6 @@ class actor_system {
   auto ask(const Ref<Protocol>& ref, Fields&&... fields) {
     return detail::ask_with_fields<future, Message>(services_, ref,
                                                     std::forward<Fields>(fields)...);
-  }
-  template <class Message, class Protocol, class... Fields>
-  [[deprecated("leave out the protocol: ask<Request>(ref)")]] auto ask(
-      const std::type_identity_t<actor_ref<Protocol>>& ref, Fields&&... fields) {
-    return ask<Message>(ref, std::forward<Fields>(fields)...);
   }
   /// Sends the request that `make` returns. `make` receives the `reply_to` as its argument.
   template <class Protocol, class Make, detail::if_takes_reply<Make> = 0>

@@ -85,9 +85,6 @@ class output_archive : public cereal::OutputArchive<output_archive> {
  public:
   // Not inline, because the containers of cereal would be compiled for each source file.
   output_archive();
-  [[deprecated("use begin")]] explicit output_archive(byte_buffer& to) : output_archive() {
-    begin(to);
-  }
   ~output_archive() override;
 
   /// Writes values, with their `casty::stored_as` or with the functions that cereal would choose.
@@ -188,11 +185,6 @@ enum class missing_fields : std::uint8_t {
 class input_archive : public cereal::InputArchive<input_archive> {
  public:
   input_archive();
-  [[deprecated("use begin")]] explicit input_archive(
-      byte_view from, missing_fields missing = missing_fields::refused)
-      : input_archive() {
-    begin(from, missing);
-  }
   ~input_archive() override;
 
   /// Reads values, with their `casty::stored_as` or with the functions that cereal would choose.

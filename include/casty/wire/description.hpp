@@ -39,7 +39,6 @@ struct description_sink {
   std::size_t length = 0;
   bool has_exact_struct = false;
   bool has_own_functions = false;
-  bool has_refs = false;
 
   constexpr void put(const char* text) noexcept {
     for (; *text != 0; ++text, ++length) {
@@ -119,9 +118,6 @@ template <class Type, class... Above, class Sink>
 constexpr void describe_shaped(Sink& to) {
   to.put(shape<Type>::keyword);
   if constexpr (is_address<Type> && shape<Type>::parts::size == 0) {
-    if constexpr (__is_same(Sink, description_sink)) {
-      to.has_refs = true;
-    }
     to.put("<");
     to.put(name_of<typename shape<Type>::protocol>);
     to.put(">");

@@ -41,10 +41,6 @@ struct to_node {
   static constexpr bool takes_addresses = true;
   static constexpr bool is_read = true;
 };
-// Refuses what release 0.5 could not send.
-struct to_older_node : to_node {};
-// Refuses classes with functions for cereal, whose bodies may not compile.
-struct without_functions : to_node {};
 // The bytes of `encode` and `to_json` need not be read as the same type.
 template <class To>
 struct only_written : To {
@@ -214,8 +210,7 @@ consteval auto flaw_of_adapted(std::index_sequence<Positions...> /*all*/) {
                        !std::is_same_v<decltype(found), const no_flaw> ||
                        std::is_default_constructible_v<Struct>) {
     return found;
-  } else if constexpr (made_from_blank<Struct> && is_made_for<To, Struct> &&
-                       !__is_same(To, to_older_node)) {
+  } else if constexpr (made_from_blank<Struct> && is_made_for<To, Struct>) {
     return no_flaw{};
   } else {
     return found_flaw<field_needs_a_default_constructor, Struct, 0, Struct>{};
@@ -247,7 +242,6 @@ consteval auto flaw_of_shaped() {
   using parts = typename shape<Type>::parts;
   if constexpr ((counted<Type> && all_take_no_byte<parts>) ||
                 (has_array_part<parts> && shape<Type>::keyword != "array") ||
-                (__is_same(To, to_older_node) && std::is_array_v<Type>) ||
                 (is_address<Type> && !To::takes_addresses)) {
     return flaw_at<Owner, Position, Type>{};
   } else if constexpr (requires { typename shape<Type>::protocol; }) {
@@ -259,8 +253,7 @@ consteval auto flaw_of_shaped() {
     using in_store =
         decltype(detail::flaw_of_parts<to_store, Owner, Position, Above..., Type>(parts{}));
     if constexpr (makes_stored_parts<Type> &&
-                  (std::is_same_v<in_store, no_flaw> ||
-                   (!__is_same(To, to_older_node) && makes_parts_with_refs<Type, Above...>))) {
+                  (std::is_same_v<in_store, no_flaw> || makes_parts_with_refs<Type, Above...>)) {
       return detail::flaw_of_parts<To, Owner, Position, Above..., Type>(parts{});
     } else {
       using of_part = decltype(detail::flaw_of_parts<To, Owner, Position, Above..., Type>(parts{}));
@@ -295,8 +288,7 @@ consteval auto flaw_of() {
   } else if constexpr (derived_layout<Type>) {
     using of_struct = decltype(detail::flaw_of_struct<To, Type, Above...>());
     return typename seen_from<Owner, Position, of_struct>::type{};
-  } else if constexpr (!known_to_cereal<Type> || needs_boost_archive<Type> ||
-                       __is_same(To, without_functions)) {
+  } else if constexpr (!known_to_cereal<Type> || needs_boost_archive<Type>) {
     return flaw_at<Owner, Position, Type>{};
   } else if constexpr (To::is_read && !readable_by_cereal<Type>) {
     return flaw_at<Owner, Position, without_load_function<Type>>{};

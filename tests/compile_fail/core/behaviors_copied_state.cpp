@@ -1,6 +1,5 @@
-// expect: pass_copy_of_state*Deposit*long*take it by reference
-// lines: g++ 19 clang 25
-// flags: -Werror=deprecated-declarations
+// expect: casty::behaviors::with_state: a handler takes a copy of the state
+// expect-note: handler_changes_only_a_copy_of_the_state<Deposit, long
 #include "casty/actor.hpp"
 
 struct Deposit {

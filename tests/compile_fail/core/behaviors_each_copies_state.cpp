@@ -1,6 +1,5 @@
-// expect: pass_copy_of_state*Deposit*take it by reference
-// lines: g++ 21 clang 28
-// flags: -Werror=deprecated-declarations
+// expect: casty::behaviors::with_state: a handler takes a copy of the state
+// expect-note: handler_changes_only_a_copy_of_the_state<Deposit, int>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

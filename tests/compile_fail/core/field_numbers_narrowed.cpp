@@ -1,6 +1,5 @@
-// expect: narrow_number_for_field*Deposit*long*the number may not fit the field
-// lines: g++ 17 clang 26
-// flags: -Werror=deprecated-declarations
+// expect: casty::actor_ref: the number may not fit the field of the message
+// expect-note: number_may_not_fit_the_field_of<Deposit, long
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

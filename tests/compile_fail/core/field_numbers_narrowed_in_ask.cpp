@@ -1,6 +1,5 @@
-// expect: narrow_number_for_field*Withdraw*double*the number may not fit the field
-// lines: g++ 19 clang 26
-// flags: -Werror=deprecated-declarations
+// expect: casty::actor_ref: the number may not fit the field of the message
+// expect-note: number_may_not_fit_the_field_of<Withdraw, double>
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

@@ -1,6 +1,5 @@
-// expect: a protocol within protocol<> counts as one message; use casty::joined
-// lines: g++ 20 clang 25
-// flags: -Werror=deprecated-declarations
+// expect: casty::protocol: a listed type is a protocol*combine protocols with casty::joined
+// expect-note: protocol_holds_a_protocol<Payments>
 #include "casty/core/joined.hpp"
 
 struct Pay {};

@@ -1,6 +1,5 @@
-// expect: narrow_value_for_reply*int*long*the value may not fit the reply
-// lines: g++ 14 clang 25
-// flags: -Werror=deprecated-declarations
+// expect: casty::reply_to: the value may not fit the reply
+// expect-note: value_may_not_fit_the_reply<int, long
 #include "casty/actor.hpp"
 
 #ifdef CASTY_CONTROL

@@ -4,7 +4,7 @@
 
 const auto rest = behaviors::otherwise([](const auto&) { return 0L; });
 
-#ifdef CASTY_CONTROL  // no event is left to it, which release 0.5 accepts
+#ifdef CASTY_CONTROL  // no event is left to it
 const auto applying = casty::on_event<Added>([](long& sum, Added) { ++sum; }, rest);
 #else
 const auto applying = casty::on_event<Added>(rest);

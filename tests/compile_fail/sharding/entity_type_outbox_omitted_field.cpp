@@ -1,6 +1,5 @@
-// expect: a field of the message is left out, and has no default
-// lines: g++ 20 clang 25
-// flags: -Werror=deprecated-declarations
+// expect: casty::outbox: a field of the message is left out, and has no default
+// expect-note: outbox_message_lacks_a_value_for<SaleEnded, casty::field<1>
 #include "casty/cluster.hpp"
 
 #include "../support/short_entity.hpp"

@@ -40,8 +40,6 @@ template <class List, class... Parts>
 using Selected = typename casty::detail::selected<List, Parts...>::type;
 static_assert(std::is_same_v<Selected<casty::messages_of<Printer>, Feed, Jobs, Orders>,
                              type_list<Feed, Print, Read>>);
-static_assert(std::is_same_v<Selected<type_list<Jobs, Read>, Jobs, casty::protocol<Read>>,
-                             type_list<Jobs, Read>>);
 static_assert(std::is_same_v<casty::without<Printer, Jobs, Feed, Ready>, casty::protocol<Read>>);
 static_assert(std::is_same_v<casty::without<Jobs, Printer>, casty::protocol<>>);
 
@@ -55,17 +53,20 @@ constexpr auto reads = [](const Page&, const auto&) {};
 constexpr auto reads_number = [](const int&, auto&&) {};
 constexpr auto all_auto = [](auto& ctx, auto& page, auto) { ctx.log().info(page.text); };
 constexpr auto only_context = [](auto& ctx, auto) { ctx.unstash_all(); };
-static_assert(Form<copies>::copies_state && Form<copies_number, int>::copies_state);
-static_assert(!Form<reads>::copies_state && !Form<reads_number, int>::copies_state);
-static_assert(Form<all_auto>::takes_state && !Form<all_auto>::copies_state);
+static_assert(Form<copies>::flaw == defect::copies_state &&
+              Form<copies_number, int>::flaw == defect::copies_state);
+static_assert(Form<reads>::flaw == defect::none && Form<reads_number, int>::flaw == defect::none);
+static_assert(Form<all_auto>::takes_state && Form<all_auto>::flaw == defect::none);
 static_assert(Form<only_context>::flaw == defect::none && !Form<only_context>::takes_state);
 
 constexpr auto copies_auto = [](auto&, auto page, auto) { page.text.clear(); };
 constexpr auto forwards_auto = [](auto&, auto&& page, auto) { page.text.clear(); };
 constexpr auto reads_auto = [](auto&, const auto&, auto) {};
 constexpr auto constrained = [](auto&, std::integral auto& count, auto) { ++count; };
-static_assert(Form<copies_auto>::copies_state && !Form<forwards_auto>::copies_state);
-static_assert(!Form<reads_auto>::copies_state && !Form<constrained, int>::copies_state);
+static_assert(Form<copies_auto>::flaw == defect::copies_state &&
+              Form<forwards_auto>::flaw == defect::none);
+static_assert(Form<reads_auto>::flaw == defect::none &&
+              Form<constrained, int>::flaw == defect::none);
 
 struct Mixed {
   void operator()(auto& ctx, auto /*m*/) const { ctx.unstash_all(); }

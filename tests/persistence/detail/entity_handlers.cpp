@@ -139,4 +139,14 @@ TEST_CASE("persistence/detail/entity_handlers: otherwise gets the context of an 
   CHECK(total_after_sales(system, entity.stored_in(casty::in_memory_journal(), "till")) == 3);
 }
 
+TEST_CASE("persistence/detail/entity_handlers: otherwise with auto& gets the entity_context") {
+  test_system system;
+  const auto entity = behaviors::entity(
+      Takings{}, casty::on_event<Events>(applying),
+      casty::on_command<Till>(&Takings::total,
+                              behaviors::otherwise([](auto& ctx) { ctx.persist(Sold{1}); })));
+
+  CHECK(total_after_sales(system, entity.stored_in(casty::in_memory_journal(), "till")) == 3);
+}
+
 }  // namespace shared_handlers

@@ -26,12 +26,10 @@ struct each_t {
   [[no_unique_address]] Function function;
 };
 
-// The messages that `Parts` stand for, in a protocol with the messages `List`. A part that the
-// protocol lists is a message, even if it is a protocol, too.
+// The messages that `Parts` stand for, in a protocol with the messages `List`.
 template <class List, class... Parts>
 struct selected {
-  using type = meta::merge<std::conditional_t<meta::contains<List, Parts>, meta::type_list<Parts>,
-                                              messages_of<Parts>>...>;
+  using type = meta::merge<messages_of<Parts>...>;
 };
 template <class List, class... Parts>
   requires contains_all<List, meta::type_list<Parts...>>

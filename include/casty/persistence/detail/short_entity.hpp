@@ -184,7 +184,7 @@ class short_entity final
       detail::warn<command_handler_copies_the_state<Message, decltype(this->state_)>>();
     }
     if constexpr (std::is_void_v<typename form::parameter>) {
-      if constexpr (form::takes_context && !rules::template skips<Message>) {  // `otherwise`
+      if constexpr (form::takes_context) {  // `otherwise`
         return function.handler(ctx);
       } else if constexpr (requires { function.handler(); }) {
         return function.handler();

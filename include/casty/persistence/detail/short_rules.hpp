@@ -34,6 +34,15 @@ struct entity_handler_may_take_only : detail::diagnostic {
 };
 
 // diagnostic
+/// Diagnostic for a `behaviors::otherwise` among command handlers that takes an `actor_context`.
+template <class Context>
+struct otherwise_of_an_entity_may_take_only : detail::diagnostic {
+  static_assert(detail::is_free_of<otherwise_of_an_entity_may_take_only>,
+                "casty::behaviors::entity: an otherwise takes an actor_context, which an entity "
+                "does not have; take the entity_context, or no parameter");
+};
+
+// diagnostic
 /// Diagnostic for a command handler that is a coroutine. Use `entity_context::call`, or the outbox.
 template <class Message>
 struct entity_handler_cannot_wait_use_call : detail::diagnostic {
@@ -133,29 +142,14 @@ struct context_of<Protocol, short_command<State, Context>> {
   using type = Context;
 };
 
-// Release 0.5 accepts an `otherwise` for an `actor_context`, and does not call it. That includes
-// `auto&`, because the body of such a lambda need not compile for an `entity_context`.
-template <class Protocol, class Handler>
-inline constexpr bool is_skipped_rest = false;
-template <class Protocol, class Handler>
-  requires(!std::is_invocable_v<const Handler&>)
-inline constexpr bool is_skipped_rest<Protocol, otherwise_t<Handler>> =
-    std::is_invocable_v<const Handler&, actor_context<Protocol>&>;
-
-// The tag of events has an `actor_context`, and allows each result.
-template <class Protocol, class State, class Context, class Handler>
-  requires is_skipped_rest<Protocol, otherwise_t<Handler>>
-struct described<Protocol, short_command<State, Context>, otherwise_t<Handler>>
-    : described_rest<Protocol, short_event<State>, Handler> {};
-
-template <class Protocol>
-struct otherwise_is_never_called {
-  template <class...>
-  [[deprecated(
-      "casty::behaviors::entity: an otherwise that takes actor_context& or auto& is never "
-      "called; take the entity_context or no parameter")]]
-  static constexpr void warning() {}
-};
+// True for an `otherwise` that would fit an ordinary behavior. The flaw is tested first, because
+// the body of a lambda with `auto&` need not compile for an `actor_context`.
+template <class Protocol, class Handler, defect Flaw>
+inline constexpr bool takes_actor_context = false;
+template <class Protocol, class Handler, class... Parts>
+inline constexpr bool
+    takes_actor_context<Protocol, otherwise_t<Handler, Parts...>, defect::rest_arguments> =
+        std::is_invocable_v<const Handler&, actor_context<Protocol>&>;
 
 template <class Message>
 struct watch_traits {
@@ -206,15 +200,14 @@ struct short_rules<State, Events, Commands, meta::type_list<Handlers...>> {
   using form_of = typename described<Commands, tag, Handler>::shape;
   template <class Message>
   using form = typename plan::template form<Message>;
-  static constexpr bool has_skipped_rest = meta::any_of<is_skipped_rest<Commands, Handlers>...>;
-  template <class Message>
-  static constexpr bool skips = is_skipped_rest<Commands, typename plan::template handler<Message>>;
 
   template <class Handler>
   static consteval auto check_arguments() {
     if constexpr (form_of<Handler>::flaw == defect::arguments) {
       return complaint<entity_handler_may_take_only, typename form_of<Handler>::message, context,
                        State>{};
+    } else if constexpr (takes_actor_context<Commands, Handler, form_of<Handler>::flaw>) {
+      return complaint<otherwise_of_an_entity_may_take_only, context>{};
     } else {
       return typename change_of_state<Commands, tag, Handler>::type{};
     }
@@ -242,8 +235,6 @@ struct short_rules<State, Events, Commands, meta::type_list<Handlers...>> {
       return complaint<read_only_handler_cannot_take_the_context, Message>{};
     } else if constexpr (hides_its_reply_to<Message, returned>) {
       return complaint<entity_cannot_reach_the_reply_to_of, Message>{};
-    } else if constexpr (skips<Message> && !std::is_void_v<returned>) {
-      return complaint<entity_handler_may_take_only, Message, context, State>{};
     } else if constexpr (is_task<returned>) {
       return complaint<entity_handler_cannot_wait_use_call, Message>{};
     } else if constexpr (!serves_as<returned, wanted>) {

@@ -54,7 +54,7 @@ template <class Message>
 concept inherits_reply = request<Message> && casty::detail::reply_in<Message>.count == 0;
 
 /// True if `behaviors::entity` sends the `Result` of a handler as the reply. A handler without a
-/// result uses an inherited `reply_to` itself, as it had to in release 0.5.
+/// result uses an inherited `reply_to` itself.
 template <class Message, class Result>
 concept replied_by_entity =
     request<Message> && !(inherits_reply<Message> && std::is_void_v<Result>);

@@ -1,7 +1,7 @@
 /// @file
 /// Schemas and bytes of the time points and calendar types of `std::chrono`.
 ///
-/// The schemas use only words that earlier releases parse, so these can skip such a field.
+/// The schemas use only the words of other types: a time point is an `enum` of its duration.
 #pragma once
 
 #include <chrono>
