@@ -1,5 +1,5 @@
 // An event-sourced account: its replies are sent when its events are durable.
-// It has the older form, which needs no cluster. Begin a new service with example 27 instead.
+// It uses behaviors::event_sourced, which needs no cluster. Begin a new service with example 27.
 #include <cstdlib>
 #include <filesystem>
 #include <memory>

@@ -1,4 +1,4 @@
-// The event-sourced account of examples 17, 18 and 34, in the older form.
+// The event-sourced account of examples 17, 18 and 34, with behaviors::event_sourced.
 #pragma once
 
 #include <cstdint>
