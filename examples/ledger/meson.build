@@ -51,8 +51,10 @@ ledger_sources = [
 ]
 if unity_build
   ledger_sources = custom_target(
-    output: 'ledger.cc',
+    'ledger.cc',
+    output: ['ledger.cc'] + (edited_apart ? ['ledger_edited.cc'] : []),
     command: [unity, '--into', '@OUTDIR@', 'ledger', meson.current_source_dir(), ledger_sources],
+    depend_files: edited_apart ? files(ledger_sources) : [],
   )
 endif
 
