@@ -1,7 +1,7 @@
 project(
   'casty',
   'cpp',
-  version: '0.7.0',
+  version: '0.8.0',
   license: 'MIT',
   meson_version: '>=1.0.1',
   default_options: [
@@ -148,7 +148,8 @@ casty_warnings = cpp.get_supported_arguments(
 
 # See docs/decisions/0058-build-and-test-tiers.md.
 unity_build = get_option('unity_build')
-unity = [python, files('tools/unity.py')]
+edited_apart = get_option('edited_apart')
+unity = [python, files('tools/unity.py'), edited_apart ? '--edited-apart' : []]
 if unity_build
   # g++ takes a source file that a unit includes for a header.
   casty_warnings += cpp.get_supported_arguments('-Wno-subobject-linkage')

@@ -27,8 +27,10 @@ foreach unit, sources : unit_sources
   inputs = unit_files[unit]
   if unity_build
     inputs = custom_target(
-      output: unit + '.cc',
+      unit + '.cc',
+      output: [unit + '.cc'] + (edited_apart ? [unit + '_edited.cc'] : []),
       command: [unity, '--into', '@OUTDIR@', unit, meson.current_source_dir(), sources],
+      depend_files: edited_apart ? unit_files[unit] : [],
     )
   endif
   unit_inputs += {unit: inputs}
@@ -142,6 +144,8 @@ foreach name : ['core', 'observe'] + (has_cluster ? ['cluster', 'ddata', 'http']
     if described['target'] != name
       continue
     endif
+    # The header is precompiled for the level `light`. Without optimization, all levels are equal.
+    fits_header = described['level'] == 'light' or (edited_apart and get_option('optimization') == '0')
     # Only a target can have its own level of optimization.
     compiled = static_library(
       'unit-' + unit,
@@ -157,7 +161,7 @@ foreach name : ['core', 'observe'] + (has_cluster ? ['cluster', 'ddata', 'http']
       dependencies: [
         public_dependencies,
         settings.get('needs', []),
-        name in ['cluster', 'http'] and described['level'] == 'light' ? precompiled['cluster'] : [],
+        name in ['cluster', 'http'] and fits_header ? precompiled['cluster'] : [],
       ],
       override_options: levels[described['level']],
       pic: get_option('default_library') != 'static' or get_option('b_staticpic'),

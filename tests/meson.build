@@ -229,7 +229,6 @@ unit_tests = {
     'remote/node_schemas.cpp',
     'remote/detail/message_codec.cpp',
     'wire/detail/reply_member.cpp',
-    'remote/opcodes.cpp',
     'remote/refusal_log.cpp',
     'remote/secret_numbers.cpp',
     'remote/storm.cpp',
@@ -256,7 +255,7 @@ unit_tests = {
     'cluster/admin/admin.cpp',
     'cluster/admin/copy_admin.cpp',
     'cluster/admin/link_findings.cpp',
-    'cluster/compat/forget_clause.cpp',
+    'cluster/previous/client_messages.cpp',
     'cluster/broadcast.cpp',
     'cluster/driver/attached_services.cpp',
     'cluster/driver/membership_driver.cpp',
@@ -265,7 +264,7 @@ unit_tests = {
     'cluster/membership/gossip.cpp',
     'cluster/membership/leader_decisions.cpp',
     'cluster/membership/leader_duty.cpp',
-    'cluster/membership/levels_admission.cpp',
+    'cluster/membership/membership_admission.cpp',
     'cluster/membership/member_lease.cpp',
     'cluster/membership/member_watch.cpp',
     'cluster/membership/membership.cpp',
@@ -366,8 +365,7 @@ unit_tests = {
   'messages': [
     'persistence/messages/stored_trace.cpp',
     'sharding/wake/courier.cpp',
-    'sharding/compat/older_calls.cpp',
-    'sharding/compat/task_codec.cpp',
+    'sharding/previous/call_content.cpp',
     'sharding/wake/sent_task.cpp',
     'sharding/wake/wake_list.cpp',
     'sharding/wake/wake_list_faults.cpp',
@@ -721,8 +719,10 @@ foreach name, listed : {
   sources = listed
   if unity_build
     sources = custom_target(
-      output: name + '_support.cc',
+      name + '_support.cc',
+      output: [name + '_support.cc'] + (edited_apart ? [name + '_support_edited.cc'] : []),
       command: [unity, '--into', '@OUTDIR@', name + '_support', meson.current_source_dir(), listed],
+      depend_files: edited_apart ? files(listed) : [],
     )
   endif
   support += {
@@ -1629,6 +1629,7 @@ test(
   args: [files('support/casty_cert_test.py', '../tools/casty-cert')],
   suite: 'net',
 )
+test('unity', python, args: files('support/unity_test.py'), depends: source_path, suite: 'tidy')
 test('tidy refuses bad trees', python, args: files('support/tidy_test.py'), suite: 'tidy', timeout: 180)
 test('lists of the manual', python, args: [files('../tools/site/lists.py'), '--check'], depends: source_path, suite: 'tidy', timeout: 180)
 test('lists refuses unreadable code', python, args: files('site/lists_test.py'), suite: 'tidy', timeout: 180)

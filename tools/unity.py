@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Writes the units of a unity build: source files that each include several others.
 
-usage: unity.py [--isolate [--one]] [--into OUTPUT_FOLDER] NAME FOLDER SOURCE...
+usage: unity.py [--isolate [--one]] [--edited-apart] [--into OUTPUT_FOLDER] NAME FOLDER SOURCE...
 
 Without --into, it prints the names of the units. All sources are in one unit, NAME.cc. Each SOURCE
 is relative to FOLDER, which must be on the include path. Unlike the units of Meson, these contain
@@ -11,12 +11,17 @@ no absolute path, so clones can share a compiler cache.
 headers are included first, outside these namespaces. Such a source cannot specialize a template or
 open a namespace of casty. Many sources are dealt out to several units, NAME_0.cpp and so on;
 with --one, all are in NAME_0.cpp.
+
+--edited-apart moves the sources that differ from the last commit into a further unit,
+NAME_edited.cc. So only the first edit of a source compiles its neighbors again. After a commit,
+these sources stay apart until another one is edited.
 """
 
 import argparse
 import math
 import pathlib
 import re
+import subprocess
 
 INCLUDE = re.compile(r'^#include ([<"])(.+?)[>"]', re.MULTILINE)
 # Larger units save little more time, and leave cores idle at the end of a build.
@@ -31,6 +36,27 @@ def units_of(name: str, sources: list[str], isolates: bool, one: bool) -> dict[s
     for at, source in enumerate(sources):
         units.setdefault(f"{name}_{at * count // len(sources)}.cpp", []).append(source)
     return units
+
+
+def uncommitted_among(folder: pathlib.Path, sources: list[str]) -> list[str]:
+    """Without git or a repository, no source counts as edited."""
+    git = ["git", "--no-optional-locks", "-C", str(folder), "-c", "status.relativePaths=true"]
+    git += ["-c", "color.status=false"]
+    status = [*git, "status", "--short", "--no-renames", "--untracked-files=all", "--", *sources]
+    try:
+        lines = subprocess.run(status, capture_output=True, text=True, check=True).stdout
+    except (OSError, subprocess.CalledProcessError):
+        return []
+    # Each line has two letters for the state, and a path that is relative to the folder.
+    edited = {line[3:] for line in lines.splitlines()}
+    return [each for each in sources if each in edited]
+
+
+def sources_apart(unit: pathlib.Path, folder: pathlib.Path, sources: list[str]) -> list[str]:
+    """The sources for the unit of the edited ones. It keeps its sources if it has all of them."""
+    included = {name for _, name in INCLUDE.findall(unit.read_text())} if unit.is_file() else set()
+    edited = uncommitted_among(folder, sources)
+    return [each for each in sources if each in included] if included >= set(edited) else edited
 
 
 def includes_of(folder: pathlib.Path, source: str) -> list[str]:
@@ -60,12 +86,20 @@ def main() -> None:
     parser = argparse.ArgumentParser(usage=__doc__)
     parser.add_argument("--isolate", action="store_true")
     parser.add_argument("--one", action="store_true")
+    parser.add_argument("--edited-apart", action="store_true")
     parser.add_argument("--into", type=pathlib.Path)
     parser.add_argument("name")
     parser.add_argument("folder", type=pathlib.Path)
     parser.add_argument("sources", nargs="*")
     given = parser.parse_args()
-    for unit, sources in units_of(given.name, given.sources, given.isolate, given.one).items():
+    units = units_of(given.name, given.sources, given.isolate, given.one)
+    if given.edited_apart:
+        name = f"{given.name}_edited.cc"
+        apart = sources_apart(given.into / name, given.folder, given.sources) if given.into else []
+        for unit, sources in units.items():
+            units[unit] = [each for each in sources if each not in apart]
+        units[name] = apart
+    for unit, sources in units.items():
         if given.into is None:
             print(unit)
             continue

@@ -15,7 +15,6 @@ SERVERS = {
     "postgres": ["pg_ctl", "pgbouncer"],
     "stores": ["pg_ctl", "etcd"],
     "previous": ["pg_ctl", "etcd"],
-    "older": ["pg_ctl", "etcd"],
     "monitoring": ["chromium", "prometheus"],
     "web": ["chromium", "chromedriver", "nginx", "node", "javac"],
     "systemd": ["systemd-nspawn"],
