@@ -34,14 +34,7 @@ class server_journal final : public detail::grouped_journal<postgres::store>,
 
 }  // namespace
 
-journal postgres_journal(const std::string& conninfo, const postgres_options& given) {
-  postgres_options options = given;
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
-  if (given.patience != postgres_options().patience) {
-    options.timeout = given.patience;
-  }
-#pragma GCC diagnostic pop
+journal postgres_journal(const std::string& conninfo, const postgres_options& options) {
   if (options.timeout <= duration()) {
     throw error(errc::bad_argument, "postgres_options.timeout must be positive");
   }

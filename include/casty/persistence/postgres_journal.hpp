@@ -11,9 +11,6 @@
 
 namespace casty {
 
-// Implicit constructors use the deprecated fields.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 struct postgres_options {
   /// Maximum number of operations in one transaction.
   std::uint32_t group_max = 1024;
@@ -33,17 +30,12 @@ struct postgres_options {
   duration timeout = duration::seconds(30);
   /// Lets several processes append at the same time. The database stores the choice for all its
   /// processes. Without a value, the stored choice stays, and is false in a new journal.
-  ///
-  /// Update all processes before you set it: projections of release 0.2 would miss events, and
-  /// that release cannot open the journal until it is false again.
   std::optional<bool> concurrent_appends = {};
-  /// Replaces `timeout`, if it is not 30 s.
-  CASTY_DEPRECATED_FIELD("use timeout") duration patience = duration::seconds(30);
 };
-#pragma GCC diagnostic pop
 
 /// Opens the journal in the schema `casty` of a PostgreSQL database, version 12 or later. Creates
-/// the schema if it does not exist.
+/// the schema if it does not exist, and upgrades the tables of an earlier release. If it cannot
+/// upgrade them, the journal still reads, and its writes fail with unavailable and the remedy.
 ///
 /// The journal uses one connection, also through a pooler. Events that entities persist during a
 /// commit are combined in the next commit, with one round trip to the server. Several processes may

@@ -1,4 +1,4 @@
--- Creates the tables and functions of casty's journal, or upgrades them from layout 1 to layout 2.
+-- Creates the tables and functions of casty's journal, or upgrades those of any earlier release.
 -- It keeps all data, and may run again:
 --
 --   psql -v ON_ERROR_STOP=1 -f journal.sql DATABASE
@@ -57,8 +57,8 @@ CREATE TABLE IF NOT EXISTS casty.events(
   type integer NOT NULL REFERENCES casty.types(id),
   bytes bytea NOT NULL,
   UNIQUE(entity, sequence));
--- The default is for releases before 0.6, which send no times. It is set in a second step, so that
--- the existing rows stay NULL. Neither step rewrites the table.
+-- The default is for appends that send no times. It is set in a second step, so that the existing
+-- rows stay NULL. Neither step rewrites the table.
 DO $$
   BEGIN
     IF NOT EXISTS (SELECT FROM pg_attribute
@@ -161,7 +161,8 @@ CREATE OR REPLACE FUNCTION casty.append_timed(
   END
 $$ LANGUAGE plpgsql;
 
--- For programs of the releases 0.3 to 0.5. They find it by its name, so it must have no overload.
+-- Release 0.7 stores times only if it finds this function by its name, so it must have no overload.
+-- A process of that release also calls it, until it notices that the tables have been upgraded.
 CREATE OR REPLACE FUNCTION casty.append_locked(
     writers bytea[], epochs bigint[], names bytea[], last_known bigint[], counts bigint[],
     places integer[], sequences bigint[], types integer[], payloads bytea[])
@@ -169,18 +170,6 @@ CREATE OR REPLACE FUNCTION casty.append_locked(
   BEGIN
     RETURN casty.append_timed(writers, epochs, names, last_known, counts,
                               places, sequences, types, payloads, NULL);
-  END
-$$ LANGUAGE plpgsql;
-
--- For programs of release 94109b0.
-CREATE OR REPLACE FUNCTION casty.append(
-    writers bytea[], epochs bigint[], names bytea[], last_known bigint[], counts bigint[],
-    places integer[], sequences bigint[], types integer[], payloads bytea[])
-  RETURNS integer[] AS $$
-  BEGIN
-    PERFORM pg_advisory_xact_lock(7161121870143);
-    RETURN casty.append_locked(writers, epochs, names, last_known, counts,
-                               places, sequences, types, payloads);
   END
 $$ LANGUAGE plpgsql;
 
@@ -192,11 +181,6 @@ CREATE OR REPLACE FUNCTION casty.admit(writer bytea, new_epoch bigint) RETURNS b
     RETURN (SELECT epoch FROM casty.writers WHERE name = writer) = new_epoch;
   END
 $$ LANGUAGE plpgsql;
-
-CREATE OR REPLACE FUNCTION casty.delete_events(named bytea, up_to bigint) RETURNS void AS $$
-  DELETE FROM casty.events
-    WHERE entity = (SELECT id FROM casty.entities WHERE name = named) AND sequence <= up_to
-$$ LANGUAGE sql;
 
 CREATE OR REPLACE FUNCTION casty.save_snapshot(named bytea, number bigint, of_type integer,
                                                state bytea, keep bigint) RETURNS void AS $$
@@ -226,8 +210,8 @@ DO $$
           WHERE oid = 'casty.writers'::regclass AND relowner <> owner_id
         UNION ALL SELECT 'FUNCTION', oid::regprocedure::text FROM pg_proc
           WHERE pronamespace = 'casty'::regnamespace AND proowner <> owner_id
-            AND proname IN ('append', 'append_locked', 'append_timed', 'lock_appends', 'admit',
-                            'delete_events', 'save_snapshot') LOOP
+            AND proname IN ('append_locked', 'append_timed', 'lock_appends', 'admit',
+                            'save_snapshot') LOOP
       EXECUTE format('ALTER %s %s OWNER TO %s', found_row.kind, found_row.name, owner_id::regrole);
     END LOOP;
     FOR found_row IN SELECT privilege_type, grantee FROM pg_class, aclexplode(relacl)

@@ -1,8 +1,10 @@
 /// @file
-/// The layout of a journal: the number in `casty.layout`, and the steps from one to another.
+/// The layout of a journal: the number in `casty.layout`, and the upgrade of its tables.
 #pragma once
 
 #include <cstdint>
+#include <string>
+#include <string_view>
 
 #include "persistence/postgres/connection.hpp"
 
@@ -10,7 +12,7 @@ namespace casty::postgres {
 
 enum class layout : std::uint8_t {
   none = 0,               ///< the tables do not exist
-  without_writers = 1,    ///< of 1bf866f
+  without_writers = 1,    ///< of release 0.1; journal.sql upgrades it
   exclusive_appends = 2,  ///< what journal.sql creates
   shared_appends = 3,     ///< the same tables; positions become visible out of their order
 };
@@ -27,22 +29,19 @@ inline constexpr std::string_view script_remedy =
 /// @throws  `failure` for a layout of a later release.
 [[nodiscard]] layout layout_of(std::int64_t stored);
 [[nodiscard]] layout find_layout(connection& server);
-/// Whether the user can call `casty.lock_appends` and `casty.append_locked`. They are no part of a
-/// layout: a journal of an earlier release lacks them until journal.sql runs again.
-[[nodiscard]] bool find_append_functions(connection& server);
 
-/// Whether the events have the column `committed_at`, and the user can call `casty.append_timed`.
-/// They are no part of a layout either.
-[[nodiscard]] bool find_times(connection& server);
-/// Runs journal.sql to add these two, if the user owns the tables, and if that disturbs no other
-/// user of the events. Returns whether it has tried; a refusal is no error.
-[[nodiscard]] bool try_adding_times(connection& server);
+/// Whether the user finds all that writes need. The layout does not tell that, because journal.sql
+/// has also gained functions and a column within layout 2.
+[[nodiscard]] bool are_tables_current(connection& server);
+/// Runs journal.sql on existing tables, if the user owns them, and if that disturbs neither logical
+/// replication nor a long transaction.
+///
+/// @returns  An empty text, or else the reason why writes must fail, with the remedy.
+[[nodiscard]] std::string upgrade_tables(connection& server);
 
-/// Runs journal.sql, and returns the layout after that. The errors of this function and the next
-/// one state what an administrator can do instead.
-[[nodiscard]] layout create_tables(connection& server, layout found);
-/// Keeps `ANALYZE` from copying events into the statistics of tables that an earlier release made.
-void end_sampling(connection& server);
+/// Runs journal.sql. The errors of this function and the next one state what an administrator can
+/// do instead.
+void create_tables(connection& server);
 /// Changes between the layouts 2 and 3.
 void switch_layout(connection& server, layout wanted);
 

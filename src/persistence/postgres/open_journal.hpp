@@ -9,7 +9,7 @@
 namespace casty::postgres {
 
 /// Like `postgres_journal`, but a new journal gets `concurrent_appends`. An existing one keeps its
-/// choice, because programs of an early release may use it.
+/// choice, because its projections may read from a standby.
 [[nodiscard]] journal open_storage(const std::string& conninfo);
 
 /// Whether the server has a physical standby, but its commits wait for none. False if the server

@@ -1,7 +1,6 @@
 #include "persistence/postgres/session.hpp"
 
 #include <algorithm>
-#include <cstdio>
 #include <random>
 #include <utility>
 
@@ -14,11 +13,9 @@ namespace {
 constexpr std::chrono::milliseconds reconnect_pause_min{100};
 constexpr std::chrono::milliseconds reconnect_pause_max{1000};
 constexpr std::string_view read_only_state = "25006";
-constexpr std::string_view missing_right_state = "42501";
 constexpr std::string_view missing_function_state = "42883";
-constexpr std::string_view missing_column_state = "42703";
-constexpr std::chrono::seconds find_times_pause{1};
-constexpr std::chrono::minutes add_times_pause{10};  // a failed attempt may delay appends by 1 s
+constexpr std::string_view unprepared_object_state = "55000";
+constexpr std::chrono::seconds upgrade_pause{5};  // a failed attempt delays reads by 0.5 s or more
 
 [[nodiscard]] std::string new_fence() {
   std::random_device random;
@@ -59,66 +56,49 @@ session::session(std::string conninfo, const postgres_options& options, bool sha
       options_(options),
       limit_(options.timeout),
       fence_(new_fence()) {
-  connect();
-  const bool is_new = layout_ == layout::none;
+  const bool is_new = connect() == layout::none;
   if (is_new) {
-    inspect_layout(create_tables(*server_, layout_));
-  } else if (layout_ != layout::without_writers) {
-    end_sampling(*server_);
-    add_times();
+    create_tables(*server_);
   }
-  const bool is_shared = layout_ == layout::shared_appends;
+  try_upgrade();
+  const layout found = find_layout(*server_);
+  const bool is_shared = found == layout::shared_appends;
   if (options.concurrent_appends.value_or(is_shared || (is_new && shares_new)) != is_shared) {
-    need_writers();
-    layout_ = is_shared ? layout::exclusive_appends : layout::shared_appends;
-    switch_layout(*server_, layout_);
+    if (found == layout::without_writers) {  // layout 3 would claim a table that does not exist
+      need_current_tables();
+    }
+    switch_layout(*server_, is_shared ? layout::exclusive_appends : layout::shared_appends);
   }
 }
 
-void session::connect() {
+layout session::connect() {
   ++generation_;
+  has_current_tables_ = false;
+  upgrade_at_ = {};
   server_.reset();
   server_ = connect_to_best(conninfo_, limit_);
   prepared_ = prepared_statements(server_->is_direct());
   if (options_.exclusive) {
     lock_.take(*server_, conninfo_, limit_);
   }
-  inspect_layout(find_layout(*server_));
+  return find_layout(*server_);
 }
 
-void session::inspect_layout(layout found) {
-  layout_ = found;
-  has_append_functions_ = found >= layout::exclusive_appends && find_append_functions(*server_);
-  has_times_ = has_append_functions_ && find_times(*server_);
-}
-
-// The script would also upgrade layout 1, which release 0.1 could not open afterwards.
-void session::add_times() {
-  if (has_times_) {
-    return;
-  }
-  inspect_layout(layout_);
-  const auto now = std::chrono::steady_clock::now();
-  if (!has_times_ && layout_ != layout::without_writers && now >= add_times_at_ &&
-      try_adding_times(*server_)) {
-    add_times_at_ = now + add_times_pause;
-    inspect_layout(layout_);
+void session::try_upgrade() {
+  has_current_tables_ = has_current_tables_ || are_tables_current(*server_);
+  if (!has_current_tables_ && std::chrono::steady_clock::now() >= upgrade_at_) {
+    upgrade_obstacle_ = upgrade_tables(*server_);
+    has_current_tables_ = upgrade_obstacle_.empty();
+    upgrade_at_ = std::chrono::steady_clock::now() + upgrade_pause;
   }
 }
 
-// A journal belongs to no actor system, and so has no log.
-void session::want_times() {
-  if (has_times_ || std::chrono::steady_clock::now() < find_times_at_) {
-    return;
-  }
-  add_times();
-  find_times_at_ = std::chrono::steady_clock::now() + find_times_pause;
-  if (!has_times_ && !std::exchange(has_warned_of_times_, true)) {
-    const std::string line =
-        "casty: warning: the journal in PostgreSQL cannot store the times of events until its "
-        "tables are upgraded; see \"Upgrades\" in docs/postgresql.md, and " +
-        std::string(script_remedy) + '\n';
-    (void)std::fputs(line.c_str(), stderr);
+// After the state of a read-only server, `use` looks for another server.
+void session::need_current_tables() {
+  try_upgrade();
+  if (!has_current_tables_) {
+    throw refusal(is_read_only(*server_) ? read_only_state : unprepared_object_state,
+                  upgrade_obstacle_);
   }
 }
 
@@ -131,8 +111,7 @@ bool session::need_connection() {
     throw failure(errc::unavailable, "the connection is lost: " + loss_reason_, false);
   }
   try {
-    connect();
-    if (layout_ == layout::none) {  // new tables would let all entities begin again
+    if (connect() == layout::none) {  // new tables would let all entities begin again
       throw failure(errc::unavailable, "the database has no journal any more", false);
     }
   } catch (const error& failed) {
@@ -183,21 +162,16 @@ void session::use(const std::function<void()>& work) {
   }
 }
 
-// Layout 1 has no place for the epoch. The lock alone waits for a write that has begun.
 void session::end_lost_write() {
   if (has_lost_write_) {
-    (void)write(layout_ == layout::without_writers
-                    ? "SELECT " + std::string(lock_appends)
-                    : "SELECT casty.admit(" + fence_ + ", " + std::to_string(write_epoch_) + ')');
+    (void)write("SELECT casty.admit(" + fence_ + ", " + std::to_string(write_epoch_) + ')');
     has_lost_write_ = false;
   }
 }
 
 std::string session::is_current_write() const {
-  return layout_ == layout::without_writers
-             ? "true"
-             : "NOT EXISTS (SELECT FROM casty.writers WHERE name = " + fence_ + " AND epoch > " +
-                   std::to_string(write_epoch_) + ')';
+  return "NOT EXISTS (SELECT FROM casty.writers WHERE name = " + fence_ + " AND epoch > " +
+         std::to_string(write_epoch_) + ')';
 }
 
 std::string session::sql_of(const repeated_statement& repeated) {
@@ -224,37 +198,22 @@ std::vector<rows> session::write(const std::string& statements) {
   return without_first(execute_write(begin_write(columns) + statements, work_length::brief));
 }
 
-// An administrator may have changed the functions or their rights since the last inspection.
+// An administrator may have dropped a function since the tables were checked.
 std::vector<rows> session::execute_write(std::string sql, work_length length) {
   try {
     return server_->execute(std::move(sql), length);
   } catch (const refusal& refused) {
-    const bool lacks_function = refused.has_state(missing_function_state);
-    if (lacks_function || refused.has_state(missing_right_state) ||
-        refused.has_state(missing_column_state)) {
-      inspect_layout(layout_);
-    }
-    if (lacks_function) {
+    if (refused.has_state(missing_function_state)) {
       throw refusal(missing_function_state, reason_of(refused) + "; " + std::string(script_remedy));
     }
     throw;
   }
 }
 
-// Without the functions, the statements of the layouts 1 and 2 need the exclusive lock. All others
-// work with both.
 std::vector<rows> session::append(const std::string& statements, bool is_exclusive,
                                   work_length length) {
-  std::string columns;
-  if (has_append_functions_ && !is_exclusive) {
-    columns = "casty.lock_appends()";
-  } else if (layout_ == layout::shared_appends && !is_exclusive) {
-    columns = std::string(stored_layout) + ", CASE " + std::string(stored_layout) +
-              " WHEN 3 THEN " + std::string(share_appends) + " ELSE " + std::string(lock_appends) +
-              " END";
-  } else {
-    columns = std::string(stored_layout) + ", " + std::string(lock_appends);
-  }
+  std::string columns = is_exclusive ? std::string(stored_layout) + ", " + std::string(lock_appends)
+                                     : "casty.lock_appends()";
   // Otherwise the server plans the loop of `casty.append_timed` again for each small group.
   columns += ", set_config('plan_cache_mode', 'force_generic_plan', true)";
   if (options_.exclusive) {
@@ -273,22 +232,13 @@ std::vector<rows> session::append(const std::string& statements, bool is_exclusi
     has_lost_write_ = true;
     throw;
   }
-  layout_ = layout_of(results.front().number(0, first_own_column));
+  (void)layout_of(results.front().number(0, first_own_column));  // refuses a later layout
   return without_first(std::move(results));
 }
 
 std::vector<rows> session::read_between_appends(const std::string& statements, duration timeout) {
   return without_first(server_->execute(limit_lock_waits(std::min(timeout, options_.timeout)) +
                                         begin_write(lock_appends) + statements));
-}
-
-void session::need_writers() {
-  if (layout_ == layout::without_writers) {
-    inspect_layout(find_layout(*server_));
-  }
-  if (layout_ == layout::without_writers) {
-    inspect_layout(create_tables(*server_, layout_));
-  }
 }
 
 }  // namespace casty::postgres

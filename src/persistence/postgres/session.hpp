@@ -25,7 +25,7 @@ namespace casty::postgres {
 /// @thread  One at a time, except for `end`.
 class session {
  public:
-  /// Connects, and creates the tables if they are missing.
+  /// Connects, and creates or upgrades the tables. If they cannot be upgraded, only reads work.
   ///
   /// @param shares_new  New tables get `concurrent_appends`, unless the options have a choice.
   session(std::string conninfo, const postgres_options& options, bool shares_new);
@@ -40,9 +40,6 @@ class session {
 
   /// Changes when what was learned about the database may not hold any more.
   [[nodiscard]] std::uint64_t generation() const noexcept { return generation_; }
-  [[nodiscard]] layout known_layout() const noexcept { return layout_; }
-  [[nodiscard]] bool has_append_functions() const noexcept { return has_append_functions_; }
-  [[nodiscard]] bool has_times() const noexcept { return has_times_; }
   [[nodiscard]] std::int64_t write_epoch() const noexcept { return write_epoch_; }
   /// The condition under which an append of the current write epoch may take effect.
   [[nodiscard]] std::string is_current_write() const;
@@ -60,16 +57,16 @@ class session {
   [[nodiscard]] std::vector<rows> read_between_appends(const std::string& statements,
                                                        duration timeout);
 
-  /// Upgrades layout 1.
-  void need_writers();
-  /// Call it before an append. While the tables cannot store times, it checks once a second whether
-  /// they have changed, or can be upgraded now. It warns once if they stay as they are.
-  void want_times();
+  /// Call it before a write. While the tables are not current, it checks whether an administrator
+  /// has upgraded them, and repeats its own attempt after a pause.
+  ///
+  /// @throws  `refusal` with the remedy, if they stay as they are.
+  void need_current_tables();
 
  private:
-  void connect();
-  void inspect_layout(layout found);
-  void add_times();
+  [[nodiscard]] layout connect();
+  /// Sets `has_current_tables_`, or else `upgrade_obstacle_`.
+  void try_upgrade();
   /// True if the connection is new.
   bool need_connection();
   void lose(const error& failed);
@@ -84,14 +81,11 @@ class session {
   std::unique_ptr<connection> server_;
   prepared_statements prepared_;  // of `server_`
   std::uint64_t generation_ = 0;
-  layout layout_ = layout::none;
-  bool has_append_functions_ = false;
   bool is_writer_ = false;  // so it must not read from a standby, which may lack its events
 
-  bool has_times_ = false;
-  bool has_warned_of_times_ = false;
-  std::chrono::steady_clock::time_point find_times_at_ = {};
-  std::chrono::steady_clock::time_point add_times_at_ = {};
+  bool has_current_tables_ = false;  // false until the first check on `server_`
+  std::chrono::steady_clock::time_point upgrade_at_ = {};
+  std::string upgrade_obstacle_;
 
   std::chrono::steady_clock::time_point reconnect_at_ = {};
   std::chrono::milliseconds pause_ = {};

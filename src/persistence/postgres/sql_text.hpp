@@ -13,7 +13,6 @@ namespace casty::postgres {
 
 /// The advisory lock of appends, until the end of the transaction. All releases use this number.
 inline constexpr std::string_view lock_appends = "pg_advisory_xact_lock(7161121870143)";
-inline constexpr std::string_view share_appends = "pg_advisory_xact_lock_shared(7161121870143)";
 
 /// The settings of a transaction that writes. Its result has one row, and `columns` begin at
 /// `first_own_column`.

@@ -80,7 +80,7 @@ class write_round {
   [[nodiscard]] std::string statements(session& database) const {
     std::string sql = appends_ == 0 ? std::string() : append_statement(database);
     if (!saved_names_.empty()) {
-      sql += save_statement(database);
+      sql += save_statement();
     }
     if (!skipping_names_.empty()) {
       sql += "INSERT INTO casty.entities(name, last) SELECT * FROM unnest(" +
@@ -97,24 +97,12 @@ class write_round {
   }
 
  private:
-  [[nodiscard]] std::string append_arrays() const {
-    return writers_.literal("bytea") + ',' + epochs_.literal("bigint") + ',' +
-           names_.literal("bytea") + ',' + previous_.literal("bigint") + ',' +
-           counts_.literal("bigint");
-  }
-  [[nodiscard]] std::string event_arrays() const {
-    return places_.literal("integer") + ',' + sequences_.literal("bigint") + ',' +
-           event_types_.literal("integer") + ',' + payloads_.literal("bytea");
-  }
-
-  // Layout 1 has no writers. The function returns an empty text.
-  [[nodiscard]] std::string save_statement(const session& database) const {
-    const char* const is_replaced =
-        database.known_layout() == layout::without_writers
-            ? "false"
-            : "epoch < (SELECT known.epoch FROM casty.writers AS known WHERE known.name = writer)";
-    return std::string("SELECT '") + snapshots_mark + "' || string_agg(CASE WHEN " + is_replaced +
-           " THEN '2' ELSE concat('0', casty.save_snapshot(name, sequence, type, state, keep)) "
+  // The function returns an empty text.
+  [[nodiscard]] std::string save_statement() const {
+    return std::string("SELECT '") + snapshots_mark +
+           "' || string_agg(CASE WHEN epoch < (SELECT known.epoch FROM casty.writers AS known "
+           "WHERE known.name = writer) THEN '2' "
+           "ELSE concat('0', casty.save_snapshot(name, sequence, type, state, keep)) "
            "END, '' ORDER BY place) FROM unnest(" +
            saving_writers_.literal("bytea") + ',' + saving_epochs_.literal("bigint") + ',' +
            saved_names_.literal("bytea") + ',' + saved_sequences_.literal("bigint") + ',' +
@@ -125,14 +113,9 @@ class write_round {
 
   // The server keeps the plans of a function, so a call is the faster way.
   [[nodiscard]] std::string append_statement(session& database) const {
-    if (!database.has_append_functions() && database.known_layout() != layout::exclusive_appends) {
-      return own_append(database);
-    }
-    const std::string untimed = database.has_append_functions() ? "append_locked" : "append";
-    const std::string function = database.has_times() ? "append_timed" : untimed;
     repeated_statement call{
         .label = "append",
-        .before_arguments = "SELECT array_to_string(casty." + function + '(',
+        .before_arguments = "SELECT array_to_string(casty.append_timed(",
         .after_arguments = "), '') WHERE " + database.is_current_write(),
     };
     const auto add_argument = [&call](const array_text& values, std::string_view type) {
@@ -147,40 +130,8 @@ class write_round {
     add_argument(sequences_, "bigint[]");
     add_argument(event_types_, "integer[]");
     add_argument(payloads_, "bytea[]");
-    if (database.has_times()) {
-      add_argument(times_, "bigint[]");
-    }
+    add_argument(times_, "bigint[]");
     return database.sql_of(call);
-  }
-
-  // The same as `casty.append_locked`. `casty.append` takes the exclusive lock, and layout 1 lacks
-  // it.
-  // journal.sql explains the `+ 0`.
-  [[nodiscard]] std::string own_append(const session& database) const {
-    const char* const is_admitted =
-        database.known_layout() == layout::without_writers
-            ? ""
-            : " AND NOT EXISTS (SELECT FROM casty.writers AS known "
-              "WHERE known.name = writer AND known.epoch > asked.epoch)";
-    return "WITH asked AS (SELECT * FROM unnest(" + append_arrays() +
-           ") WITH ORDINALITY AS each(writer, epoch, name, previous, added, place)), "
-           "admitted AS (SELECT * FROM asked WHERE " +
-           database.is_current_write() + is_admitted +
-           "), continued AS (UPDATE casty.entities SET last = last + added FROM admitted "
-           "WHERE entities.name = admitted.name AND last + 0 = previous RETURNING id, place), "
-           "created AS (INSERT INTO casty.entities(name, last) SELECT name, added FROM admitted "
-           "WHERE previous = 0 AND place NOT IN (SELECT place FROM continued) ORDER BY place "
-           "ON CONFLICT DO NOTHING RETURNING id, name), "
-           "accepted AS (SELECT id, place FROM continued "
-           "UNION ALL SELECT id, place FROM created JOIN admitted USING(name)), "
-           "inserted AS (INSERT INTO casty.events(entity, sequence, type, bytes) "
-           "SELECT id, sequence, type, payload FROM unnest(" +
-           event_arrays() +
-           ") WITH ORDINALITY AS event(place, sequence, type, payload, number) "
-           "JOIN accepted USING(place) ORDER BY number) "
-           "SELECT string_agg(CASE WHEN place IN (SELECT place FROM accepted) THEN '0' "
-           "WHEN place IN (SELECT place FROM admitted) THEN '1' ELSE '2' END, '' ORDER BY place) "
-           "FROM asked;";
   }
 
   type_table* types_;
@@ -231,7 +182,7 @@ std::uint64_t write_planner::transaction_of(const write_request& request) {
 
 write_results run_writes(session& database, type_table& types,
                          std::span<const write_request> requests) {
-  database.want_times();
+  database.need_current_tables();
   std::string sql;
   write_round round(types);
   std::unordered_set<std::string_view> entities;
@@ -265,7 +216,7 @@ write_results run_writes(session& database, type_table& types,
 // Only a new epoch needs the lock, with which `casty.admit` waits for the former writer.
 std::vector<write_result> run_admissions(session& database,
                                          std::span<const journal_writer* const> writers) {
-  database.need_writers();
+  database.need_current_tables();
   array_text groups;
   array_text epochs;
   for (const journal_writer* each : writers) {

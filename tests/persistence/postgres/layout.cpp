@@ -22,9 +22,31 @@ std::string layout_in(database& db) { return db.admin.run("SELECT version FROM c
 const std::string script = "src/persistence/postgres/journal.sql";
 const std::string dump_of_layout_1 = "tests/releases/1bf866f/journal.sql";
 const std::string dump_of_layout_2 = "tests/releases/94109b0/journal.sql";
+const std::string dump_without_times = "tests/releases/fe771399/journal.sql";
+const std::string remedy = "psql -f PREFIX/share/casty/journal.sql";
 
 void run_file(const std::string& conninfo, const std::string& path) {
   administrator(conninfo).run(support::folder::text_of(support::source_path(path)));
+}
+
+bool has_time_column(database& db) {
+  return db.admin.run("SELECT count(*) FROM pg_attribute WHERE attname = 'committed_at'") == "1";
+}
+
+// Each dump has nine events. Two of them belong to bob.
+void check_only_reads(blocking_journal& journal, const std::string& reason) {
+  for (const casty::journal_status& each :
+       {journal.persist("bob", 2, entry(3)), journal.save("bob", {2, entry(2).front()}, 1),
+        journal.delete_to("bob", 1), journal.admit({"shard", 1})}) {
+    CAPTURE(each.detail);
+    CHECK(each.failure == errc::unavailable);
+    CHECK(has(each.detail, remedy));
+    CHECK(has(each.detail, reason));
+  }
+  CHECK(journal.entities("", 10).entities == std::vector<std::string>{"alice", "bob"});
+  CHECK(journal.read(0, 100).events.size() == 9);
+  CHECK(journal.snapshot("alice").newest.value().sequence == 8);
+  CHECK(support::stored_seconds(journal, "bob") == support::event_seconds{0, 0});
 }
 
 // The server cannot compress it.
@@ -62,18 +84,52 @@ TEST_CASE("persistence/postgres/layout: storage makes only a new journal concurr
   }
 }
 
-TEST_CASE(
-    "persistence/postgres/layout: a journal of 94109b0 conforms without the newer functions") {
-  for (const bool is_concurrent : {false, true}) {
-    database db;
-    run_file(db.conninfo, dump_of_layout_2);
-    db.admin.run("TRUNCATE casty.entities CASCADE");
-    db.admin.grant_documented_rights();
+TEST_CASE("persistence/postgres/layout: upgraded tables of both old layouts conform") {
+  for (const std::string& dump : {dump_of_layout_1, dump_of_layout_2}) {
+    for (const bool is_concurrent : {false, true}) {
+      database db;
+      run_file(db.conninfo, dump);
+      db.admin.run("TRUNCATE casty.entities CASCADE");
+      db.admin.grant_documented_rights();
 
-    check_conformance(db.of_teller, {.concurrent_appends = is_concurrent});
+      (void)casty::postgres_journal(db.conninfo, {.concurrent_appends = is_concurrent});
 
-    CHECK(db.admin.run("SELECT to_regproc('casty.append_locked') IS NULL") == "t");
+      check_conformance(db.of_teller, {});
+      CHECK(layout_in(db) == (is_concurrent ? "3" : "2"));
+    }
   }
+}
+
+TEST_CASE("persistence/postgres/layout: the owner upgrades the tables of each release at once") {
+  for (const std::string release :
+       {"1bf866f", "94109b0", "49a5c924", "dbd01e44", "fe771399", "b2a3626a"}) {
+    CAPTURE(release);
+    database db;
+    run_file(db.conninfo, "tests/releases/" + release + "/journal.sql");
+    db.admin.run("ALTER DATABASE " + db.name + " SET timezone = 'Asia/Kathmandu'");
+
+    blocking_journal journal = journal_at(db.conninfo);
+
+    CHECK(has_time_column(db));
+    CHECK(layout_in(db) == "2");
+    CHECK(journal.read(0, 100).events.size() == 9);
+    CHECK(support::stored_seconds(journal, "bob") ==
+          support::event_seconds(2, release == "b2a3626a" ? 1'799'054'156 : 0));
+    CHECK(journal.admit({"shard", 1}).detail == "");
+    CHECK(journal.persist_as({"shard", 1}, "bob", 2, entry(3)).detail == "");
+    support::check_kept_times(journal);
+  }
+}
+
+TEST_CASE("persistence/postgres/layout: an upgrade keeps layout 3") {
+  database db;
+  run_file(db.conninfo, dump_without_times);
+  db.admin.run("UPDATE casty.layout SET version = 3");
+
+  blocking_journal journal = journal_at(db.conninfo);
+
+  support::check_kept_times(journal);
+  CHECK(layout_in(db) == "3");
 }
 
 TEST_CASE("persistence/postgres/layout: the script adds functions for the users of the others") {
@@ -86,7 +142,6 @@ TEST_CASE("persistence/postgres/layout: the script adds functions for the users 
   run_file(db.conninfo, script);
 
   CHECK(running.persist("new", 0, entry(1)).detail == "");
-  db.admin.run("DROP FUNCTION casty.append");
   CHECK(journal_at(db.of_teller).persist("new", 1, entry(2)).detail == "");
 }
 
@@ -108,19 +163,17 @@ TEST_CASE("persistence/postgres/layout: the statistics have no events, also thos
   }
 }
 
-TEST_CASE("persistence/postgres/layout: a running journal continues without the newer functions") {
-  for (const char* const change : {"DROP FUNCTION casty.lock_appends",
-                                   "REVOKE EXECUTE ON FUNCTION casty.lock_appends FROM PUBLIC"}) {
-    database db;
-    run_file(db.conninfo, script);
-    db.admin.grant_documented_rights();
-    blocking_journal running = journal_at(db.of_teller);
+TEST_CASE("persistence/postgres/layout: the script restores a right that the appends need") {
+  database db;
+  run_file(db.conninfo, script);
+  db.admin.grant_documented_rights();
+  db.admin.run("REVOKE EXECUTE ON FUNCTION casty.lock_appends FROM PUBLIC");
+  blocking_journal journal = journal_at(db.of_teller);
+  CHECK(has(journal.persist("a", 0, entry(1)).detail, remedy));
 
-    db.admin.run(change);
+  run_file(db.conninfo, script);
 
-    CHECK(has(running.persist("a", 0, entry(1)).detail, "lock_appends"));
-    CHECK(running.persist("a", 0, entry(1)).detail == "");
-  }
+  CHECK(journal.persist("a", 0, entry(1)).detail == "");
 }
 
 TEST_CASE("persistence/postgres/layout: a write that lacks a function gets the remedy") {
@@ -129,15 +182,21 @@ TEST_CASE("persistence/postgres/layout: a write that lacks a function gets the r
 
   db.admin.run("DROP FUNCTION casty.append_timed, casty.append_locked, casty.admit");
 
-  CHECK(has(running.persist("a", 0, entry(1)).detail, "psql -f PREFIX/share/casty/journal.sql"));
-  CHECK(has(running.admit({"shard", 1}).detail, "psql -f PREFIX/share/casty/journal.sql"));
+  CHECK(has(running.persist("a", 0, entry(1)).detail, remedy));
+  CHECK(has(running.admit({"shard", 1}).detail, remedy));
   run_file(db.conninfo, script);
   CHECK(running.persist("a", 0, entry(1)).detail == "");
 }
 
 TEST_CASE("persistence/postgres/layout: first opens at the same time work with each isolation") {
+  std::string dump;
+  SUBCASE("of an empty database") {}
+  SUBCASE("of layout 1") { dump = dump_of_layout_1; }
   for (const char* const isolation : {"repeatable read", "serializable"}) {
     database db;
+    if (!dump.empty()) {
+      run_file(db.conninfo, dump);
+    }
     db.admin.run("ALTER DATABASE " + db.name + " SET default_transaction_isolation = '" +
                  isolation + "'; SELECT pg_advisory_lock(7161121870142)");
     std::vector<std::future<std::string>> opens(3);
@@ -155,6 +214,21 @@ TEST_CASE("persistence/postgres/layout: first opens at the same time work with e
     }
     CHECK(db.admin.run("SELECT count(*) FROM casty.layout") == "1");
   }
+}
+
+TEST_CASE("persistence/postgres/layout: an open waits for the upgrade of another process") {
+  database db;
+  run_file(db.conninfo, dump_without_times);
+  administrator other(db.conninfo + " application_name=admin");
+  other.run("BEGIN; SELECT pg_advisory_xact_lock(7161121870142); LOCK casty.events");
+  auto written = std::async(std::launch::async, [&db] {
+    return journal_at(db.conninfo).persist("bob", 2, entry(3)).detail;
+  });
+  db.admin.await_true("count(*) = 1 FROM pg_locks WHERE locktype = 'advisory' AND NOT granted");
+
+  other.run("COMMIT");
+
+  CHECK(written.get() == "");
 }
 
 TEST_CASE("persistence/postgres/layout: the rows that concurrent opens of 94109b0 have left open") {
@@ -180,33 +254,97 @@ TEST_CASE("persistence/postgres/layout: a user who cannot create the tables gets
 
   const std::string text = refusal_at(db.of_teller);
 
-  CHECK(has(text, "psql -f PREFIX/share/casty/journal.sql"));
+  CHECK(has(text, remedy));
   CHECK(has(text, "permission denied"));
 }
 
-TEST_CASE("persistence/postgres/layout: layout 1 opens unchanged, until sharding needs layout 2") {
+TEST_CASE("persistence/postgres/layout: another user only reads, until the script has run") {
+  for (const std::string& dump : {dump_of_layout_1, dump_of_layout_2, dump_without_times}) {
+    database db;
+    run_file(db.conninfo, dump);
+    db.admin.grant_documented_rights();
+    blocking_journal journal = journal_at(db.of_teller);
+    check_only_reads(journal, "the user does not own the tables");
+
+    run_file(db.conninfo, script);
+
+    CHECK(journal.admit({"shard", 2}).detail == "");
+    CHECK(journal.persist_as({"shard", 1}, "bob", 2, entry(3)).failure == errc::conflict);
+    CHECK(journal.persist_as({"shard", 2}, "bob", 2, entry(3)).detail == "");
+    support::check_kept_times(journal);
+    CHECK(layout_in(db) == "2");
+  }
+}
+
+TEST_CASE("persistence/postgres/layout: concurrent_appends does not skip the upgrade of layout 1") {
   database db;
   run_file(db.conninfo, dump_of_layout_1);
   db.admin.grant_documented_rights();
-  blocking_journal journal = journal_at(db.of_teller);
 
-  CHECK(journal.persist("bob", 2, entry(3)).detail == "");
-  CHECK(journal.persist("bob", 2, entry(3)).failure == errc::conflict);
-  CHECK(journal.save("bob", {3, entry(3).front()}, 1).detail == "");
-  CHECK(journal.delete_to("bob", 1).detail == "");
-  CHECK(journal.load("bob", 0).events.size() == 2);
-  CHECK(journal.read(0, 100).events.size() == 9);
-  CHECK(journal_at(db.conninfo).entities("", 10).entities.size() == 2);
+  CHECK(has(refusal_at(db.of_teller, {.concurrent_appends = true}), remedy));
+
   CHECK(layout_in(db) == "1");
-  CHECK(has(journal.admit({"shard", 1}).detail, "share/casty/journal.sql"));
-  CHECK(has(refusal_at(db.of_teller, {.concurrent_appends = true}), "share/casty/journal.sql"));
+}
 
-  run_file(db.conninfo, script);
+TEST_CASE("persistence/postgres/layout: only an administrator upgrades tables in a publication") {
+  for (const std::string& dump : {dump_of_layout_1, dump_of_layout_2, dump_without_times}) {
+    for (const std::string tables : {"ALL TABLES", "TABLE casty.snapshots"}) {
+      database db;
+      run_file(db.conninfo, dump);
+      db.admin.run("CREATE PUBLICATION each FOR " + tables);
+      blocking_journal journal = journal_at(db.conninfo);
+      check_only_reads(journal, "run the script on each subscriber first");
+      CHECK_FALSE(has_time_column(db));
 
-  CHECK(journal.admit({"shard", 2}).detail == "");
-  CHECK(journal.persist_as({"shard", 1}, "bob", 3, entry(4)).failure == errc::conflict);
-  CHECK(journal.persist_as({"shard", 2}, "bob", 3, entry(4)).detail == "");
-  CHECK(layout_in(db) == "2");
+      run_file(db.conninfo, script);
+
+      support::check_kept_times(journal);
+    }
+  }
+}
+
+TEST_CASE("persistence/postgres/layout: the upgrade follows the end of a long transaction") {
+  database db;
+  run_file(db.conninfo, dump_without_times);
+  administrator holder(db.conninfo + " application_name=admin");
+  std::string reason = "a long transaction uses the table casty.events";
+  SUBCASE("a dump") { holder.run("BEGIN; LOCK casty.events IN ACCESS SHARE MODE"); }
+  SUBCASE("a write") { holder.run("BEGIN; LOCK casty.events IN ROW EXCLUSIVE MODE"); }
+  SUBCASE("one that only the script meets") {
+    db.admin.run("ALTER TABLE casty.snapshots ALTER bytes SET STATISTICS -1");
+    holder.run("BEGIN; LOCK casty.snapshots IN ACCESS SHARE MODE");
+    reason = "lock timeout";
+  }
+  blocking_journal journal = journal_at(db.conninfo);
+  check_only_reads(journal, reason);
+  CHECK_FALSE(has_time_column(db));
+
+  holder.run("COMMIT");
+
+  CHECK(when_available([&] { return journal.persist("bob", 2, entry(3)); }).detail == "");
+  support::check_kept_times(journal);
+}
+
+// A running process of 0.7 calls the function that it has found earlier.
+TEST_CASE("persistence/postgres/layout: the appends of release 0.7 work after an upgrade") {
+  std::string dump = dump_without_times;
+  std::string function = "casty.append_locked";
+  SUBCASE("of tables without times") {}
+  SUBCASE("of tables that have only casty.append") {
+    dump = dump_of_layout_2;
+    function = "casty.append";
+  }
+  database db;
+  run_file(db.conninfo, dump);
+  blocking_journal journal = journal_at(db.conninfo);
+
+  CHECK(db.admin.run("SELECT " + function +
+                     "('{\"\"}', '{0}', '{bob}', '{2}', '{1}', '{1}', '{3}', '{1}', '{x}')") ==
+        "{0}");
+
+  CHECK(journal.load("bob", 0).last == 3);
+  CHECK(support::stored_seconds(journal, "bob").at(2) > 0);
+  CHECK(db.admin.run("SELECT to_regproc('casty.append_locked') IS NOT NULL") == "t");
 }
 
 TEST_CASE("persistence/postgres/layout: the owner keeps its journal if a superuser upgrades it") {
@@ -295,88 +433,6 @@ TEST_CASE("persistence/postgres/layout: a running journal does not create lost t
   db.admin.end_journal_sessions();
 
   CHECK(has(journal.load("a", 0).status.detail, "the database has no journal any more"));
-}
-
-// The tables of release 0.5, with one event of the entity "old".
-struct database_without_times : database {
-  database_without_times() {
-    run_file(conninfo, "tests/releases/fe771399/journal.sql");
-    admin.grant_documented_rights();
-    REQUIRE(journal_at(of_teller).persist("old", 0, support::events_at({7})).detail == "");
-  }
-  [[nodiscard]] bool has_column() {
-    return admin.run("SELECT count(*) FROM pg_attribute WHERE attname = 'committed_at'") == "1";
-  }
-  // A running journal looks for the column only once a second.
-  static void await_times(blocking_journal& journal) {
-    std::uint64_t last = 0;
-    await([&] {
-      REQUIRE(journal.persist("probe", last, support::events_at({7})).detail == "");
-      return support::seconds_in(journal.load("probe", last++).events).at(0) == 7;
-    });
-  }
-};
-
-TEST_CASE("persistence/postgres/layout: the owner adds times, and older events get none") {
-  database_without_times db;
-  db.admin.run("ALTER DATABASE " + db.name + " SET timezone = 'Asia/Kathmandu'");
-
-  blocking_journal journal = journal_at(db.conninfo);
-
-  CHECK(support::stored_seconds(journal, "old") == support::event_seconds{0});
-  support::check_kept_times(journal);
-  CHECK(layout_in(db) == "2");
-}
-
-TEST_CASE("persistence/postgres/layout: another user stores times after the script has run") {
-  database_without_times db;
-  db.admin.run("ALTER DEFAULT PRIVILEGES REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC");
-  blocking_journal running = journal_at(db.of_teller);
-  CHECK(support::stored_seconds(running, "old") == support::event_seconds{0});
-  CHECK_FALSE(db.has_column());
-
-  run_file(db.conninfo, script);
-
-  support::check_kept_times(running);
-}
-
-TEST_CASE("persistence/postgres/layout: times wait for the end of a dump or a publication") {
-  database_without_times db;
-  std::string ending = "COMMIT";
-  SUBCASE("a dump") { db.admin.run("BEGIN; LOCK casty.events IN ACCESS SHARE MODE"); }
-  SUBCASE("a publication") {
-    db.admin.run("CREATE PUBLICATION each FOR ALL TABLES");
-    ending = "DROP PUBLICATION each";
-  }
-  blocking_journal running = journal_at(db.conninfo);
-  CHECK(running.persist("a", 0, entry(1)).detail == "");
-  CHECK_FALSE(db.has_column());
-
-  db.admin.run(ending);
-
-  database_without_times::await_times(running);
-}
-
-TEST_CASE("persistence/postgres/layout: a journal opens without times behind a long write") {
-  database_without_times db;
-  db.admin.run("BEGIN; LOCK casty.events IN ROW EXCLUSIVE MODE");
-
-  blocking_journal journal = journal_at(db.conninfo);
-
-  CHECK(journal.persist("a", 0, entry(1)).detail == "");
-  CHECK_FALSE(db.has_column());
-}
-
-TEST_CASE("persistence/postgres/layout: a running journal continues without the column of times") {
-  database_without_times db;
-  run_file(db.conninfo, script);
-  blocking_journal running = journal_at(db.of_teller);
-
-  db.admin.run("ALTER TABLE casty.events DROP committed_at");
-
-  CHECK(support::stored_seconds(running, "old") == support::event_seconds{0});
-  CHECK(has(running.persist("a", 0, entry(1)).detail, "committed_at"));
-  CHECK(running.persist("a", 0, entry(1)).detail == "");
 }
 
 }  // namespace

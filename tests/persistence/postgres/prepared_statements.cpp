@@ -198,11 +198,9 @@ TEST_CASE("persistence/postgres/prepared_statements: a write succeeds after a re
   CHECK(stored_sequences(db) == "1 2");
 }
 
-TEST_CASE("persistence/postgres/prepared_statements: they stay in use after an upgrade") {
+TEST_CASE("persistence/postgres/prepared_statements: they stay in use after the script has run") {
   database db;
-  run_script(db, "tests/releases/fe771399/journal.sql");
-  db.admin.grant_documented_rights();
-  appender journal(db.of_teller);
+  appender journal(db.conninfo);
   REQUIRE(journal.append("a"));
 
   run_script(db, "src/persistence/postgres/journal.sql");

@@ -97,13 +97,16 @@ TEST_CASE("persistence/postgres/server_limits: upgrades and deletions outlast th
   database db;
   administrator(db.conninfo)
       .run(support::folder::text_of(support::source_path("tests/releases/1bf866f/journal.sql")));
-  blocking_journal journal = journal_at(db.conninfo, {.timeout = duration::seconds(1)});
   db.admin.run(
       "CREATE FUNCTION delay() RETURNS trigger AS $$ BEGIN PERFORM pg_sleep(2.2); RETURN NULL; "
       "END $$ LANGUAGE plpgsql;"
       "CREATE TRIGGER delay AFTER INSERT ON casty.layout EXECUTE FUNCTION delay();"
       "CREATE TRIGGER delay AFTER DELETE ON casty.events EXECUTE FUNCTION delay()");
 
+  const casty::postgres_options impatient{.timeout = duration::seconds(1)};
+  await([&] { return refusal_at(db.conninfo, impatient).empty(); });
+  db.admin.await_true("version = 2 FROM casty.layout");
+  blocking_journal journal = journal_at(db.conninfo, impatient);
   CHECK(when_available([&] { return journal.admit({"shard", 1}); }).detail == "");
   (void)journal.delete_to("bob", 1);
 

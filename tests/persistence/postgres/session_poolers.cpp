@@ -9,6 +9,7 @@
 #include <doctest/doctest.h>
 
 #include "support/pgbouncer.hpp"
+#include "support/source_path.hpp"
 
 namespace {
 
@@ -23,6 +24,19 @@ TEST_CASE("persistence/postgres/session: both layouts conform through a pooler o
 
     check_conformance(pooler.route(db.of_teller), {.concurrent_appends = is_concurrent});
   }
+}
+
+TEST_CASE("persistence/postgres/session: it upgrades old tables through a pooler of transactions") {
+  const pgbouncer pooler(database::server(), "transaction");
+  const database db;
+  administrator(db.conninfo)
+      .run(support::folder::text_of(support::source_path("tests/releases/1bf866f/journal.sql")));
+
+  blocking_journal journal = journal_at(pooler.route(db.conninfo));
+
+  CHECK(journal.admit({"shard", 1}).detail == "");
+  CHECK(journal.persist_as({"shard", 1}, "bob", 2, entry(3)).detail == "");
+  CHECK(journal.read(0, 100).events.size() == 10);
 }
 
 TEST_CASE("persistence/postgres/session: it leaves nothing in the sessions of a pool") {

@@ -12,6 +12,7 @@
 
 #include "persistence/postgres/open_journal.hpp"
 #include "support/postgres_journals.hpp"
+#include "support/source_path.hpp"
 
 namespace {
 
@@ -54,6 +55,25 @@ TEST_CASE("persistence/postgres/session: it writes to the primary, and reads fro
 
   servers.primary.stop();
   CHECK(has(journal.load("a", 0).status.detail, "the server is a standby"));
+}
+
+TEST_CASE(
+    "persistence/postgres/session: it reads old tables on a standby, and upgrades a primary") {
+  server_pair servers;
+  administrator(servers.primary.conninfo())
+      .run(support::folder::text_of(support::source_path("tests/releases/1bf866f/journal.sql")));
+  servers.catch_up();
+  servers.primary.stop();
+
+  blocking_journal journal = journal_at(servers.standby_first);
+  CHECK(journal.read(0, 100).events.size() == 9);
+  CHECK(has(journal.persist("bob", 2, entry(3)).detail, "the connection is read-only"));
+  CHECK(when_available([&] { return journal.load("bob", 0); }).last == 2);
+
+  servers.primary.start();
+
+  CHECK(when_available([&] { return journal.persist("bob", 2, entry(3)); }).detail == "");
+  CHECK(journal.read(0, 100).events.size() == 10);
 }
 
 TEST_CASE("persistence/postgres/open_journal: it finds a standby that commits do not wait for") {
