@@ -245,11 +245,6 @@ class schema_writer {
       if (wire::counts_days(type)) {
         choices.emplace_back(R"("type":"string","format":"date")");
       }
-      if (const integer_range counts = wire::plausible_counts_of(type);
-          counts.least <= counts.most) {
-        choices.push_back(integer(type, counts) + R"(,"deprecated":true,"description":)" +
-                          in_quotes(wire::unit_text_of(type) + " since 1970"));
-      }
       for (const wire::wide_integer each : wire::extreme_counts_of(type)) {
         choices.push_back(integer(type, {each, each}) +
                           R"(,"description":"the first or the last time")");

@@ -12,8 +12,8 @@
 
 namespace casty::http {
 
-/// Describes the body of a POST. The request itself is not a reference: its operation has its name
-/// already, and scripts for earlier releases read its fields there.
+/// Describes the body of a POST. The request itself is not a reference, because its operation
+/// already has its name.
 [[nodiscard]] std::string body_schema_of(const wire::form& request, wire::omitted_fields omitted,
                                          bool is_strict, named_schemas& named);
 

@@ -58,12 +58,9 @@ struct rounded_count {
 ///
 /// @throws  `json_mistake`, also if the type cannot hold the time.
 [[nodiscard]] rounded_count count_of_time(const form& time, std::string_view text);
-/// The counts that a request may have in place of a time: those in the years 2000 to 2200. A count
-/// in a wrong unit is far outside of them. The range may be empty.
-[[nodiscard]] integer_range plausible_counts_of(const form& time) noexcept;
-/// The further counts that a request may have, in ascending order: the ends of the type's range and
-/// of the calendar, if RFC 3339 cannot express them. Programs use these for "never" and "always".
-/// Any other distant count may be an ordinary time in a finer unit.
+/// The counts that a request may have in place of a time, in ascending order: the ends of the
+/// type's range and of the calendar, if RFC 3339 cannot express them. Programs use these for
+/// "never" and "always". Any other count may be an ordinary time in a wrong unit.
 [[nodiscard]] std::vector<wide_integer> extreme_counts_of(const form& time);
 /// RFC 3339. Nothing outside the years 0 to 9999.
 [[nodiscard]] std::optional<std::string> text_of_count(const form& time, wide_integer count);

@@ -8,7 +8,7 @@
 ///     #protocol NAME @ sent
 ///     names NAME/VERSION @PATH WORDS
 ///
-/// Release 0.5 reads the lines that begin with `#` as comments.
+/// Any other line that begins with `#` is a comment.
 #pragma once
 
 #include <cstddef>

@@ -43,9 +43,10 @@ OTHERS = [
     {"nothing": {}}, {"nothing": {"a": 1}}, {"text": "a"}, {"Speed": 300}, {"Speed": 1},
     *map(Decimal, ["-0.0", "0e99", "1e-400", "3.4028235e38", "3.41e38", "1e308", "-1e309"]),
 ]  # fmt: skip
-# The limits of the integer types, and the years 2000 and 2201 in each unit of time.
+# The limits of the integer types.
 LIMITS = [sign * 2**bits for sign in (1, -1) for bits in (7, 8, 15, 16, 31, 32, 53, 63, 64)]
-COUNTS = [days * unit for days in (10_957, 84_371)
+# An ordinary day, and the first and the last day of std::chrono::year, in each unit of time.
+COUNTS = [days * unit for days in (20_849, -12_687_428, 11_248_737)
           for unit in (1, 86_400, 86_400 * 10**6, 86_400 * 10**9)]
 # For each part of a time: valid spellings, and invalid ones.
 TIME_PARTS = [
@@ -166,6 +167,15 @@ class Unusual(Case):
         for options, rounds in [([], 5 * ROUNDS), (["text"], ROUNDS), (["strict"], ROUNDS)]:
             self.start(*options)
             self.compare("/mirrors/{id}/Echo", samples, rounds, "values")
+
+    def test_a_number_stands_neither_for_an_ordinary_time_nor_for_a_name(self):
+        self.start()
+        for name, number in [("second", 1_801_396_800), ("day", 20_849), ("kind", 1)]:
+            status, problem = self.api.call("/mirrors/a/Echo", {"values": {name: number}})
+            self.assertEqual((status, problem["pointer"]), (400, f"/values/{name}"))
+        status, reply = self.api.call("/mirrors/a/Echo", {"values": {"second": 2**63 - 1}})
+        self.assertEqual((status, reply["second"]), (200, 2**63 - 1))
+        self.assertNotIn("deprecated", dump(self.paths))
 
     def test_a_standard_type_with_its_own_function_is_not_misread(self):
         self.start()

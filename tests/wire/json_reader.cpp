@@ -76,22 +76,24 @@ void check_round_trips() {
 
 TEST_CASE(
     "wire/json_reader: a request may have the counts that casty writes for never and always") {
-  CHECK(read_as<chrono::sys_days>("20270131").starts_with(": the number"));
-  CHECK(read_as<chrono::sys_seconds>("631152000000").starts_with(": the number"));  // 1990 in ms
+  CHECK(read_as<chrono::sys_days>("20270131").starts_with(": a number"));
+  CHECK(read_as<chrono::sys_seconds>("631152000000").starts_with(": a number"));  // 1990 in ms
   check_round_trips<chrono::sys_days>();
   check_round_trips<chrono::sys_seconds>();
   check_round_trips<chrono::sys_time<chrono::milliseconds>>();
 }
 
-TEST_CASE("wire/json_reader: a count stands for a near time only in the years 2000 to 2200") {
-  CHECK(read_as<chrono::sys_seconds>("946684800") == R"("2000-01-01T00:00:00Z")");
-  CHECK(read_as<chrono::sys_seconds>(R"("7289654399")") == R"("2200-12-31T23:59:59Z")");
+TEST_CASE("wire/json_reader: only from_json takes a count for an ordinary time") {
+  const std::string refusal =
+      ": a number cannot stand for a time; expected a time of RFC 3339, such as "
+      "2027-01-31T12:00:00Z";
   for (const char* const each :
-       {"946684799", "7289654400", "1801396800000", R"("20270131")", "1801396800.5"}) {
+       {"0", "1801396800", R"("1801396800")", "1801396800000", R"("20270131")", "1801396800.5"}) {
     CAPTURE(each);
-    CHECK(read_as<chrono::sys_seconds>(each).starts_with(": the number is not a whole count"));
+    CHECK(read_as<chrono::sys_seconds>(each) == refusal);
   }
-  CHECK(read_as<Instant>("1801396800000").starts_with(": the number"));
+  CHECK(read_as<chrono::sys_days>("20849") == refusal);
+  CHECK(read_as<Instant>("1801396800000000000") == refusal);
   CHECK(casty::from_json<Instant>("5").time_since_epoch().count() == 5);
 }
 
@@ -139,7 +141,7 @@ TEST_CASE("wire/json_reader: each enumerator and each set of flags can be sent")
   CHECK(read_as<Wide>(R"("9223372036854775807")") == "9223372036854775807");
   CHECK(read_as<std::vector<Rights>>("[0,1,11,129]") == R"([0,"read",11,129])");
   CHECK(read_as<Mode>("3") == "3");
-  CHECK(read_as<std::vector<Box<int>::Kind>>(R"(["flat",1])") == R"(["flat","tall"])");
+  CHECK(read_as<std::vector<Box<int>::Kind>>(R"(["flat","tall"])") == R"(["flat","tall"])");
 }
 
 TEST_CASE("wire/json_reader: a number that is known to be no enumerator is refused") {
@@ -188,9 +190,10 @@ enum class Days : std::uint8_t { none, friday = 1, saturday = 2, sunday = 4, all
 
 }  // namespace
 
-TEST_CASE("wire/json_reader: an enum of an unnamed namespace does not count as one of a template") {
+TEST_CASE("wire/json_reader: an enumerator needs its name, wherever its enum is declared") {
   CHECK(read_as<Door>("1") == ": expected one of: open, shut");
-  CHECK(read_as<Box<Door>::Kind>("1") == R"("tall")");
+  CHECK(read_as<Box<int>::Kind>("1") == ": expected one of: flat, tall");
+  CHECK(read_as<Box<Door>::Kind>("0") == ": expected one of: flat, tall");
 }
 
 TEST_CASE("wire/json_reader: an enum without an operator has flags only if its values are bits") {
@@ -262,6 +265,7 @@ TEST_CASE("wire/json_query: a wrong parameter is named") {
   CHECK(search({{"all", "True"}}) == "/all: expected true or false");
   CHECK(search({{"page", "1"}}).starts_with("/page: the name is unknown"));
   CHECK(search({{"ids", "[1]"}}).starts_with("/ids: a query cannot hold"));
+  CHECK(search({{"since", "1801396800"}}).starts_with("/since: a number cannot stand"));
   CHECK(search({{"since", "2027-01-31T12:00:00 01:00"}}).ends_with("write '+' as %2B"));
   CHECK(search({{"since", "2027-01-31 12:00:00+01:00"}}).starts_with("/since: a T must"));
 }

@@ -10,9 +10,9 @@ namespace casty::wire::detail {
 
 namespace {
 
-// Precedes the first data that `finish` writes. Release 0.5 has omitted such data, under the same
-// schema. That release cannot take these bytes for a length, a struct or a bool, because each has
-// its high bit set. The marker is long, so that it extends beyond the numbers that may follow.
+// Precedes the first data that `finish` writes. Values that release 0.5 has stored lack such data,
+// under the same schema. These bytes cannot be taken for a length, a struct or a bool, because each
+// has its high bit set. The marker is long, so that it extends beyond the numbers that may follow.
 constexpr auto deferment_marker = [] {
   std::array<unsigned char, 64> bytes{};
   for (std::size_t at = 0; at < bytes.size(); ++at) {
