@@ -36,9 +36,7 @@ DIAGNOSTIC_MARK = "// diagnostic"
 RUNTIME_MARK = "// For the runtime"
 COMMENT = re.compile(rf"(///<?)(?! @file$)(.*)|^ *({DIAGNOSTIC_MARK}$|{RUNTIME_MARK})", re.M)
 STRINGS = r'((?:\s*"(?:\\.|[^"\\])*")+)\s*'
-DEPRECATION = re.compile(
-    rf"^(.*?)(?:\[\[(?:nodiscard, )?deprecated|CASTY_DEPRECATED_\w+)\({STRINGS}\)(?:\]\])?", re.M
-)
+DEPRECATION = re.compile(rf"^(.*?)\[\[deprecated\({STRINGS}\)\]\]", re.M)  # marks a warning
 ASSERTION = re.compile(rf'\bstatic_assert\b[^;"]*{STRINGS}\)')
 
 
@@ -79,7 +77,7 @@ def encoded(header: str) -> str:
         return f"{found[1]} {token_for(found[2].removeprefix(' '))}"
 
     def deprecation(found: re.Match[str]) -> str:
-        tag = token_for(f"@deprecated {joined(found[2])}")
+        tag = token_for(f"@warning {joined(found[2])}")
         return f"/** {tag} */ {found[1]}" + "\n" * found[0].count("\n")
 
     return DEPRECATION.sub(deprecation, COMMENT.sub(comment, header))
@@ -254,7 +252,7 @@ def messages_of(diagnostic: Declaration, compound: Element) -> str:
     body = lines[int(location.attrib["bodystart"]) - 1 : int(location.attrib["bodyend"])]
     texts = [joined(each) for each in ASSERTION.findall("\n".join(body))]
     for member in diagnostic.members:
-        texts += re.findall("@deprecated (.*)", member.comment)  # a warning
+        texts += re.findall("@warning (.*)", member.comment)
     return "".join(f"\n@message `` {each} ``" for each in texts)
 
 

@@ -35,7 +35,7 @@ TAGS = {
     "cost": "Cost",
     "thread": "Threads",
     "source": "Source",
-    "deprecated": "Deprecated",
+    "warning": "Warning",
     "message": "Message",
 }
 TAG = re.compile(rf"^@({'|'.join(TAGS)})\b *", re.MULTILINE)
