@@ -1,5 +1,5 @@
 /// @file
-/// An event-sourced account that compiles with every release. Stored journals contain the names and
+/// An event-sourced account. Stored journals contain the names and
 /// fields of its types, so these never change.
 #pragma once
 

@@ -1,8 +1,7 @@
 /// @file
-/// The commands of mixed_node.cpp for the features of release 0.6: `replay_version`, commit times
-/// in a projection, and a type that is retired. chronicles.py uses them.
+/// The commands of mixed_node.cpp for `replay_version`, commit times in a projection, and a type
+/// that is retired. chronicles.py uses them.
 ///
-/// This is the unchanged program of 0.6 that must be able to roll back. Do not add later options.
 /// Stored data contains these names and types, so they never change.
 ///
 ///     write CHRONICLE TEXT  stores the text; prints the seconds since 1970 before and after that

@@ -1,4 +1,4 @@
-"""Uses the features of release 0.6 under one release, and checks them under another one.
+"""Leaves commit times, snapshots and a dropped type under one release, and checks them later.
 
 chronicle_commands.hpp has the commands.
 """

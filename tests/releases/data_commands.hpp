@@ -1,5 +1,5 @@
 /// @file
-/// The commands of mixed_node.cpp for distributed data. They compile with release 49a5c924.
+/// The commands of mixed_node.cpp for distributed data.
 /// Stored data contains the names and types of these structures, so they never change.
 #pragma once
 
@@ -37,8 +37,6 @@ class data_commands {
            : verb == "coordinate" ? coordinate()
            : verb == "checkpoint" ? checkpoint()
            : verb == "race"       ? race()
-           : verb == "raced"      ? raced()
-           : verb == "terms"      ? terms(data_, map_, queue_, counter_, casty::structure_options{})
                                   : "unknown_verb";
   }
 
@@ -159,31 +157,6 @@ class data_commands {
       }
     }
     return "done";
-  }
-
-  /// Uses lifetimes, topics and options of queues, if the release has them. A `|` ends each result.
-  template <class Options>
-  std::string terms(const auto& data, const auto& map, const auto& queue, const auto& counter,
-                    Options options) {
-    std::string results;
-    if constexpr (requires { options.capacity; }) {
-      const auto note = [&](auto future) {
-        const auto result = future.wait();
-        results += std::string(result ? "done" : result.exception().what()) + '|';
-      };
-      options.capacity = options.attempts_max = 1'000'000;
-      const auto limited = data_.queue<std::string>("queue", options);
-      note(map.put("terms", Deposited{}, timeout));
-      note(counter.increment(1, timeout));
-      note(queue.enqueue("terms", {.delay = timeout}));
-      note(queue.fail_first());
-      note(limited.enqueue("terms"));
-      note(limited.enqueue("terms", {.wait = timeout}));
-      note(limited.reserve(timeout));
-      note(data.template topic<Deposited>("topic").publish({}));
-      note(data.template topic<Deposited>("topic").destroy());
-    }
-    return results;
   }
 
   casty::distributed_data data_;

@@ -1,7 +1,6 @@
-// A node for interrupted_erasure.py, with one hosted type. It also compiles with release 0.5. It
-// prints one line for each line on its standard input.
+// A node for interrupted_erasure.py, with one hosted type. It also compiles with the last
+// release. It prints one line for each line on its standard input.
 //
-// This is an unchanged program of 0.6 that must be able to roll back. Do not add later options.
 // Stored data contains its names and types, so they never change.
 //
 //   erasing_node CASTY_TOML JOURNAL NUM_SHARDS [versioned]
@@ -53,13 +52,6 @@ struct Read {
 };
 
 constexpr casty::entity_type<Diary> diaries("diaries");
-
-// Release 0.5 lacks the option.
-void set_replay_version(auto& options) {
-  if constexpr (requires { options.replay_version; }) {
-    options.replay_version = "1";
-  }
-}
 
 class service {
  public:
@@ -156,7 +148,7 @@ int main(int count, char** words) try {
   casty::entity_options options{.num_shards = static_cast<std::uint32_t>(std::stoul(words[3])),
                                 .journal = casty::sqlite_journal(words[2])};
   if (count > 4) {
-    erasing::set_replay_version(options);
+    options.replay_version = "1";
   }
   erasing::service service(words[1], options);
   for (std::string line; std::getline(std::cin, line);) {

@@ -1,5 +1,6 @@
 /// @file
-/// The commands of mixed_node.cpp for the features of release 0.4, on members and on clients.
+/// The commands of mixed_node.cpp for reminders, the outbox, erasure, projections, sources, topics,
+/// lifetimes and job queues, on members and on clients.
 /// Stored data contains these names and types, so they never change.
 #pragma once
 
@@ -19,10 +20,12 @@
 #include "casty/persistence.hpp"
 #include "casty/sharding/projection.hpp"
 #include "casty/sources.hpp"
-#include "diary_commands.hpp"
 
 namespace bank {
 
+struct Note {
+  std::string text;
+};
 /// Stores its verb as a note, except for `read`. See `plan` for the other verbs.
 struct Plan {
   std::string verb;

@@ -1,4 +1,4 @@
-"""Stores the features of release 0.4 in a cluster with a clock in the past, and checks them later.
+"""Stores open work and lifetimes in a cluster with a clock in the past, and checks them later.
 
 feature_commands.hpp has the commands.
 """

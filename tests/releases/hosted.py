@@ -1,4 +1,4 @@
-"""Uses the features of release 0.5 under one release, and checks them under another one.
+"""Uses hosted entities under one release, and checks them under another one.
 
 hosted_commands.hpp has the commands, and wallet.hpp explains the means of payment.
 """
@@ -24,7 +24,10 @@ def ask(node, line):
     """The words of the first reply without a transient error, or None if the process has ended."""
     def attempt():
         reply = node.ask(f"hosted {line}")
-        return TRANSIENT.isdisjoint(reply or []) and [reply]
+        if TRANSIENT.isdisjoint(reply or []):
+            return [reply]
+        node.note_failure(line, reply)
+        return None
 
     return wait_until(f"node {node.name} serves '{line}'", attempt)[0]
 

@@ -1,8 +1,6 @@
 /// @file
-/// The commands of mixed_node.cpp for the features of release 0.5: hosted entities, idempotency
-/// keys, calls to the outside, default snapshots and watching. hosted.py uses them.
-///
-/// This is the unchanged program of 0.5 that must be able to roll back. Do not add later options.
+/// The commands of mixed_node.cpp for hosted entities, idempotency keys, calls to the outside,
+/// default snapshots and watching. hosted.py uses them.
 ///
 ///     pay NOTE MEANS WALLET...  pays with the note as the key; prints a result for each wallet
 ///     read WALLET               prints "paid,NOTE,KEY", "settled,NOTE,OUTCOME" and "by,RELEASE"

@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
-"""Current nodes are killed in the middle of an erasure, and an earlier release finishes it.
-Since 0.6, a release deletes in batches, too, so it is also killed before an update.
+"""Nodes are killed in the middle of an erasure, and the other release finishes it.
 
-usage: interrupted_erasure.py COMMIT CASTY ERASING_NODE MESON COMPILER...
+usage: interrupted_erasure.py CASTY ERASING_NODE MESON COMPILER...
 """
 
 import os
@@ -11,7 +10,7 @@ import time
 import unittest
 
 from moving_service import TIMEOUT, Service, ServiceTest, end, wait_until
-from release_build import Release
+from release_build import Release, last_release
 
 EVENTS = 300_000
 SINGLE_EVENTS = 200  # the newest ones, each in a write of its own
@@ -48,8 +47,8 @@ class Diaries(Service):
 
 
 class ErasureTest(ServiceTest):
-    def diaries(self, nodes, *arguments):
-        diaries = Diaries(self, "replicated", nodes, shards=1)
+    def diaries(self, nodes, *arguments, keys=None):
+        diaries = Diaries(self, "replicated", nodes, shards=1, keys=keys)
         diaries.arguments += arguments
         return diaries
 
@@ -72,8 +71,9 @@ class ErasureTest(ServiceTest):
         diaries.ask_all("project")
         wait_until("the projection has ended", lambda: "LAST" in diaries.ask_all("projected"))
         self.assertEqual(diaries.ask_all("projected"), {"PUBLIC", "erased", "AGAIN", "LAST"})
-        diaries.casty("cluster", "export", "archive")
-        archive = (self.folder / "archive").read_bytes()
+        path = self.folder / f"{diaries.addresses[0]}.archive"
+        diaries.casty("cluster", "export", path)
+        archive = path.read_bytes()
         self.assertTrue(b"AGAIN" in archive and b"SECRET" not in archive)
         diaries.stop()
         self.assertFalse(diaries.has_secret())
@@ -98,19 +98,16 @@ class Rollback(ErasureTest):
     def test_three_nodes_whose_snapshots_have_a_replay_version(self):
         self.interrupt(self.diaries(3, "versioned"), self.program, self.older)
 
-
-class RollbackAndUpdate(Rollback):
     def test_three_current_nodes_finish_the_erasure_of_the_release(self):
         self.interrupt(self.diaries(3, "versioned"), self.older, self.program)
 
 
 def main():
-    commit, tool, program, meson, *compiler = sys.argv[1:]
+    tool, program, meson, *compiler = sys.argv[1:]
     Rollback.tool, Rollback.program = os.path.abspath(tool), os.path.abspath(program)
-    with Release(commit, compiler, [meson]) as release:
+    with Release(last_release(), compiler, [meson]) as release:
         Rollback.older = release.erasing_node()
-    tests = RollbackAndUpdate if release.has_chronicles else Rollback
-    unittest.main(argv=sys.argv[:1], defaultTest=tests.__name__, verbosity=2)
+    unittest.main(argv=sys.argv[:1], verbosity=2)
 
 
 if __name__ == "__main__":

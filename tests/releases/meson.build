@@ -1,4 +1,4 @@
-# Compatibility with earlier releases: see README.md.
+# Stored data of all releases, and clusters with the last one: see README.md.
 if not is_variable('casty_cluster_dep')
   subdir_done()
 endif
@@ -13,10 +13,10 @@ release_options = {
 release_bank = static_library('release_bank', 'bank.cpp', pic: false, kwargs: release_options)
 protocol_samples = static_library(
   'protocol_samples',
-  'protocol_5_samples.cpp',
-  'protocol_6_samples.cpp',
-  'protocol_7_samples.cpp',
+  'client_samples.cpp',
+  'entity_samples.cpp',
   'protocol_samples.cpp',
+  'replication_samples.cpp',
   pic: false,
   kwargs: release_options,
 )
@@ -25,11 +25,10 @@ test(
   'releases',
   executable(
     'test_releases',
-    'levels.cpp',
     'node_protocol.cpp',
-    'old_spellings.cpp',
     'serialized_events.cpp',
     'stored_data.cpp',
+    'stored_formats.cpp',
     'stored_values.cpp',
     link_with: [doctest_main, release_bank, protocol_samples],
     kwargs: release_options,
@@ -38,13 +37,13 @@ test(
   timeout: 300,
 )
 
-test('signatures', python, args: files('signatures.py'), suite: 'releases')
+postgres_programs = has_postgres_server ? [fs.parent(postgres_tools.full_path())] : []
 
 if is_variable('ledger')
   test(
     'stored_ledger',
     python,
-    args: [files('stored_ledger.py'), ledger],
+    args: [files('stored_ledger.py'), ledger, postgres_programs],
     suite: 'ledger',
     timeout: 300,
   )
@@ -62,6 +61,10 @@ foreach source : ['write_journal.cpp', 'write_lock.cpp', 'write_node.cpp', 'writ
   )
 endforeach
 
+# The scripts of the suite `previous` build the last release with these. The first run is slow.
+build_tools = has_postgres_server ? [find_program('meson').full_path(), cpp.cmd_array()] : []
+previous = {'suite': 'previous', 'is_parallel': false, 'timeout': 3600}
+
 if has_stores
   mixed_node = executable(
     'mixed_node',
@@ -69,35 +72,35 @@ if has_stores
     link_with: release_bank,
     kwargs: release_options,
   )
-  foreach name : ['stored_clusters', 'level_max']
-    test(
-      name,
-      python,
-      args: [files(name + '.py'), casty_tool, mixed_node, fs.parent(postgres_tools.full_path())],
-      suite: 'releases',
-      priority: 1,  # it mostly waits
-      timeout: 600,
-    )
-  endforeach
-  foreach suite : ['previous', 'older']
-    test(
-      'mixed_versions ' + suite,
-      python,
-      args: [
-        files('mixed_versions.py'),
-        suite,
-        casty_tool,
-        mixed_node,
-        fs.parent(postgres_tools.full_path()),
-        find_program('meson').full_path(),
-        cpp.cmd_array(),
-      ],
-      suite: suite,
-      is_parallel: false,
-      timeout: 3600,  # the first run builds the earlier releases
-    )
-  endforeach
+  test(
+    'stored_clusters',
+    python,
+    args: [files('stored_clusters.py'), casty_tool, mixed_node, postgres_programs],
+    suite: 'releases',
+    priority: 1,  # it mostly waits
+    timeout: 1200,
+  )
+  test(
+    'mixed_versions',
+    python,
+    args: [files('mixed_versions.py'), casty_tool, mixed_node, postgres_programs, build_tools],
+    kwargs: previous,
+  )
 endif
+
+test(
+  'stored_services',
+  python,
+  args: [
+    files('stored_services.py'),
+    casty_tool,
+    executable('meter_node', 'meter_node.cpp', kwargs: release_options),
+    postgres_programs,
+  ],
+  suite: 'releases',
+  priority: 1,  # it mostly waits
+  timeout: 600,
+)
 
 erasing_node = executable('erasing_node', 'erasing_node.cpp', kwargs: release_options)
 test(
@@ -126,88 +129,42 @@ foreach engine : has_stores ? ['Raft', 'Postgres', 'Etcd'] : []
   test(
     'backup_procedures ' + engine,
     python,
-    args: [
-      files('backup_procedures.py'),
-      casty_tool,
-      moving_node,
-      fs.parent(postgres_tools.full_path()),
-      engine,
-    ],
+    args: [files('backup_procedures.py'), casty_tool, moving_node, postgres_programs, engine],
     suite: 'processes',
     priority: 1,  # it mostly waits
     timeout: 600,
   )
 endforeach
+
 if has_postgres_server
-  test(
-    'storage_moves',
-    python,
-    args: [
-      files('storage_moves.py'),
-      casty_tool,
-      moving_node,
-      fs.parent(postgres_tools.full_path()),
-      find_program('meson').full_path(),
-      cpp.cmd_array(),
-    ],
-    suite: 'older',
-    is_parallel: false,
-    timeout: 3600,  # the first run builds release 0.3
-  )
-  test(
-    'switching_form',
-    python,
-    args: [
-      files('switching_form.py'),
-      executable('switching_node', 'switching_node.cpp', kwargs: release_options),
-      fs.parent(postgres_tools.full_path()),
-      find_program('meson').full_path(),
-      cpp.cmd_array(),
-    ],
-    suite: 'older',
-    is_parallel: false,
-    timeout: 3600,  # the first run builds release 0.4
-  )
-  test(
-    'taking_the_edition',
-    python,
-    args: [
-      files('taking_the_edition.py'),
-      'b2a3626a',
-      casty_tool,
-      executable('edition_node', 'edition_node.cpp', kwargs: release_options),
-      find_program('meson').full_path(),
-      cpp.cmd_array(),
-    ],
-    suite: 'previous',
-    is_parallel: false,
-    timeout: 3600,  # the first run builds the release
-  )
   retiring_node = executable('retiring_node', 'retiring_node.cpp', kwargs: release_options)
-  postgres_programs = fs.parent(postgres_tools.full_path())
-  foreach commit : ['fe771399', 'b2a3626a']
-    foreach name, arguments : {
-      'commit_times': [moving_node, postgres_programs],
-      'retired_types': [retiring_node, postgres_programs],
-      'interrupted_erasure': [erasing_node],
-    }
-      test(
-        name + ' ' + commit,
-        python,
-        args: [
-          files(name + '.py'),
-          commit,
-          casty_tool,
-          arguments,
-          find_program('meson').full_path(),
-          cpp.cmd_array(),
-        ],
-        suite: 'previous',
-        is_parallel: false,
-        timeout: 3600,  # the first run builds the release
-      )
-    endforeach
+  switching_node = executable('switching_node', 'switching_node.cpp', kwargs: release_options)
+  foreach name, programs : {
+    'retired_types': [casty_tool, retiring_node],
+    'storage_moves': [casty_tool, moving_node],
+    'switching_form': [switching_node],
+  }
+    test(
+      name,
+      python,
+      args: [files(name + '.py'), programs, postgres_programs],
+      suite: 'processes',
+      priority: 1,  # it mostly waits
+      timeout: 900,
+    )
   endforeach
+  test(
+    'retired_types with the last release',
+    python,
+    args: [files('retired_types.py'), casty_tool, retiring_node, postgres_programs, build_tools],
+    kwargs: previous,
+  )
+  test(
+    'interrupted_erasure',
+    python,
+    args: [files('interrupted_erasure.py'), casty_tool, erasing_node, build_tools],
+    kwargs: previous,
+  )
 endif
 
 if has_postgres_server and is_variable('ledger')
@@ -217,28 +174,10 @@ if has_postgres_server and is_variable('ledger')
     args: [
       files('old_examples.py'),
       meson.project_build_root(),
-      fs.parent(postgres_tools.full_path()),
+      postgres_programs,
       cpp.cmd_array(),
     ],
     depends: [ddata_lib, http_lib],
-    suite: 'previous',
-    is_parallel: false,
-    timeout: 1800,
-  )
-  test(
-    'old_tests',
-    python,
-    args: [
-      files('old_tests.py'),
-      'b2a3626a',
-      meson.project_build_root(),
-      casty_tool,
-      fs.parent(postgres_tools.full_path()),
-      cpp.cmd_array(),
-    ],
-    depends: [ddata_lib, http_lib],
-    suite: 'previous',
-    is_parallel: false,
-    timeout: 2700,
+    kwargs: previous,
   )
 endif

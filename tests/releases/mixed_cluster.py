@@ -60,7 +60,6 @@ class Setup(typing.NamedTuple):
     log: str  # the engine of the agreed log
     journal: str  # "postgres", or "files", which are replicated
     has_data: bool = True  # distributed data
-    has_diaries: bool = False
     has_features: bool = False  # of feature_commands.hpp
     has_hosted: bool = False  # the entities of hosted_commands.hpp
     has_chronicles: bool = False  # of chronicle_commands.hpp; needs `has_hosted`
@@ -103,14 +102,15 @@ class Node(Server):
         config.write_text(cluster.config_of(address, self.folder))
         journal = "copies.sqlite" if cluster.setup.journal == "files" else cluster.postgres.conninfo
         extras = {
-            "data": cluster.objects, "diaries": cluster.setup.has_diaries, "client": is_client,
+            "data": cluster.objects, "client": is_client,
             "features": cluster.setup.has_features, "past": cluster.is_past,
             "chronicles": cluster.setup.has_chronicles,
         }
         command = [version.program, config, address if is_client else journal]
         command += [name for name, is_set in extras.items() if is_set]
         command += ["hosted", version.name] if cluster.setup.has_hosted else []
-        self.has_load = cluster.has_load and not is_client
+        self.is_client = is_client
+        self.has_load = cluster.has_load and (not is_client or cluster.traffic is not None)
         log = cluster.folder / f"{self.name}.log"
         super().__init__(command, log, cwd=self.folder, env=cluster.environment)
         self.load = threading.Thread(target=self.write_rounds)
@@ -119,6 +119,9 @@ class Node(Server):
     def run(self, line):
         reply = self.ask(line)
         check(reply == ["done"], f"node {self.name} has replied {reply} to '{line}'")
+
+    def note_failure(self, request, reply):
+        self.cluster.failures.append(f"node {self.name} has replied {reply} to '{request}'")
 
     def write(self, note):
         """Writes a note to all accounts, objects and wallets. Returns whether all acknowledge."""
@@ -133,12 +136,19 @@ class Node(Server):
             additions[note] = {"earlier_token": token, "reply": replies[-1]}
         if self.cluster.setup.has_hosted:
             replies.append(self.cluster.payments.write(self, note))
-        return all(map(is_acknowledged, replies))
+        if not (is_written := all(map(is_acknowledged, replies))):
+            self.note_failure(f"write {note}", replies)
+        return is_written
 
     def write_rounds(self):
         numbers = itertools.count()
+        write = self.cluster.traffic.write if self.cluster.traffic else Node.write
         while self.has_load and not self.is_stopping.wait(PAUSE):
-            self.rounds += self.write(f"{self.name}/{next(numbers)}")
+            self.rounds += write(self, f"{self.name}/{next(numbers)}")
+
+    def end_load(self):
+        self.is_stopping.set()
+        self.load.join()
 
     def check_libraries(self):
         mapped = pathlib.Path(f"/proc/{self.process.pid}/maps").read_text()
@@ -148,8 +158,7 @@ class Node(Server):
             check(is_expected, f"node {self.name} has loaded {library}")
 
     def leave(self):
-        self.is_stopping.set()
-        self.load.join()
+        self.end_load()
         check(self.end() == 0, f"node {self.name} has failed while it left")
 
     def kill(self):
@@ -173,7 +182,7 @@ class Cluster:
         process = os.getpid()
         self.host = f"127.{200 + next(self.numbers)}.{process // 250 % 250}.{process % 250 + 1}"
         self.objects = OBJECTS if setup.has_data else ()
-        self.types_count = 2 + len(self.objects) + setup.has_diaries
+        self.types_count = 2 + len(self.objects)
         self.types_count += 2 * setup.has_features + 2 * setup.has_hosted + setup.has_chronicles
         self.is_past = False  # for processes that start from now on, like the next line
         self.keys = {}  # of casty.toml
@@ -184,6 +193,8 @@ class Cluster:
         self.payments = Payments()
         self.chronicles = Chronicles()
         self.remembered = []
+        self.traffic = None  # replaces the load; see traffic.py
+        self.failures = []  # of requests; a crash may cause some
         self.postgres = self.etcd = None
 
     def __enter__(self):
@@ -217,6 +228,7 @@ class Cluster:
             "cluster.port": int(ports[address]),
             "cluster.advertise": address,
             "cluster.secret": "only for these tests",
+            "cluster.client_secret": "only for clients",
             **self.keys,
         }
         if self.setup.log == "raft":
@@ -318,7 +330,7 @@ class Cluster:
         if not (status := self.any_status(address)):
             return None
         up = [each["address"] for each in status["members"] if each["status"] == "up"]
-        types = [each for each in status["shards"] if not each.get("is_dormant")]
+        types = [each for each in status["shards"] if not each["is_dormant"]]
         has_coupons = any(each.has_coupons for each in self.nodes.values())
         owners = [
             sorted(host["address"] for host in each["hosts"] if host["shards"] > 0)
@@ -409,9 +421,8 @@ class Cluster:
 
     def check_all(self):
         """Ends the load, and compares the data with all replies. Empties the queues."""
-        for node in self.nodes.values():
-            node.is_stopping.set()
-            node.load.join()
+        for node in [*self.nodes.values(), *self.clients]:
+            node.end_load()
         self.check_accounts()
         for name in self.objects:
             self.check_data(name)

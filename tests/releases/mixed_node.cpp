@@ -1,10 +1,10 @@
 // A member of the clusters of mixed_cluster.py: mixed_node CASTY_TOML JOURNAL [EXTRA...]
-// It uses the API of release 94109b0, and the later additions where they exist. JOURNAL is a
-// connection string, or a SQLite file that is replicated. The extras `data`, `diaries` and
-// `features` enable their commands. `past` sets the wall clock back. With `client`, the process is
-// a client with only the commands `features` and `hosted`, and JOURNAL is its seed. The last extras
-// may be `hosted RELEASE`, with the name of this build. All types then use the `storage` of the
-// node. The extra `chronicles` enables its commands, and needs `hosted`.
+// It also compiles with the last release. JOURNAL is a connection string, or a SQLite file that is
+// replicated. The extras `data` and `features` enable their commands. `past` sets the wall clock
+// back. With `client`, the process is a client with only the commands `features` and `hosted`, and
+// JOURNAL is its seed. The last extras may be `hosted RELEASE`, with the name of this build. All
+// types then use the `storage` of the node. The extra `chronicles` enables its commands, and needs
+// `hosted`.
 //
 // It prints one line for each line on its standard input, and leaves the cluster at its end.
 //
@@ -14,14 +14,8 @@
 //   services      prints the names of all nodes and remembered entities that the receptionist lists
 //   logged VERB [NOTE], checkpointed VERB [NOTE]
 //                 uses the distributed data of that name, see data_commands.hpp
-//   diaries VERB  uses each diary, see diary_commands.hpp
-//   features COMMAND [ID [TEXT]]
-//                 uses the features of dbd01e44, see feature_commands.hpp
-//   hosted COMMAND [WORD...]
-//                 uses the features of fe771399, see hosted_commands.hpp
-//   chronicles COMMAND [WORD...]
-//                 uses the features of b2a3626a, see chronicle_commands.hpp
-//   client SEED   reads an account through a new `cluster_client`; prints "done" or the error
+//   features COMMAND [ID [TEXT]], hosted COMMAND [WORD...], chronicles COMMAND [WORD...]
+//                 see feature_commands.hpp, hosted_commands.hpp and chronicle_commands.hpp
 //   concurrent    turns on `concurrent_appends` in PostgreSQL
 #include <algorithm>
 #include <atomic>
@@ -39,25 +33,12 @@
 #include "bank.hpp"
 #include "casty/cluster.hpp"
 #include "casty/config/load.hpp"
-#if __has_include("casty/ddata.hpp")
-#define CASTY_SINCE_49A5C924
 #include "casty/persistence/postgres_journal.hpp"
 #include "casty/runtime/trace.hpp"
-#include "data_commands.hpp"
-#include "diary_commands.hpp"
-#endif
-#if __has_include("casty/cluster/client.hpp")
-#define CASTY_SINCE_DBD01E44
-#include "feature_commands.hpp"
-#endif
-#if __has_include("casty/persistence/entity.hpp")
-#define CASTY_SINCE_FE771399
-#include "hosted_commands.hpp"
-#endif
-#if __has_include("casty/runtime/local_worker.hpp")
-#define CASTY_SINCE_B2A3626A
 #include "chronicle_commands.hpp"
-#endif
+#include "data_commands.hpp"
+#include "feature_commands.hpp"
+#include "hosted_commands.hpp"
 
 namespace {
 std::atomic<std::int64_t> clock_lag_ns = 0;
@@ -93,14 +74,8 @@ bool has(const std::vector<std::string>& extras, const std::string& name) {
   return std::ranges::find(extras, name) != extras.end();
 }
 
-#ifdef CASTY_SINCE_DBD01E44
-casty::duration clock_lag_of([[maybe_unused]] const std::vector<std::string>& extras) {
-#ifdef CASTY_SINCE_B2A3626A
-  if (has(extras, "chronicles")) {
-    return bank::chronicle_clock_lag;
-  }
-#endif
-  return bank::clock_lag;
+casty::duration clock_lag_of(const std::vector<std::string>& extras) {
+  return has(extras, "chronicles") ? bank::chronicle_clock_lag : bank::clock_lag;
 }
 
 std::string use_features(bank::feature_commands& features, const std::string& line) {
@@ -114,32 +89,17 @@ std::string use_features(bank::feature_commands& features, const std::string& li
     return failed.what();
   }
 }
-#endif
-
-casty::journal journal_of([[maybe_unused]] casty::clustered_actor_system& node,
-                          const std::string& place, [[maybe_unused]] bool is_hosting) {
-#ifdef CASTY_SINCE_FE771399
-  if (is_hosting) {
-    return node.storage();
-  }
-#endif
-  return bank::open_journal(place);
-}
 
 // Prints the reply to each line of the input. `reply_to` gets all commands except `hosted`.
 template <class Reply>
-void serve([[maybe_unused]] casty::clustered_actor_system& system, const Reply& reply_to) {
-#ifdef CASTY_SINCE_FE771399
+void serve(casty::clustered_actor_system& system, const Reply& reply_to) {
   bank::hosted_commands hosted(system);
-#endif
   for (std::string line; std::getline(std::cin, line);) {
-#ifdef CASTY_SINCE_FE771399
     if (line.starts_with("hosted ")) {
       std::istringstream words(line.substr(line.find(' ')));
       std::cout << hosted.run(words) << '\n' << std::flush;
       continue;
     }
-#endif
     std::cout << reply_to(line) << '\n' << std::flush;
   }
 }
@@ -163,7 +123,7 @@ class program {
       : node_(node),
         place_(place),
         has_features_(has(extras, "features")),
-        journal_(journal_of(node, place, has(extras, "hosted"))),
+        journal_(has(extras, "hosted") ? node.storage() : bank::open_journal(place)),
         accounts_(node.spawn(behaviors::sharded(
                                  [journal = journal_](const std::string& id) {
                                    return bank::account("accounts/" + id, journal);
@@ -176,15 +136,6 @@ class program {
                            options_of("remembered", {.num_shards = 6, .remember_in = journal_})),
                        "remembered")) {
     node.spawn(service(node.address()), "service");
-#ifdef CASTY_SINCE_49A5C924
-    if (has(extras, "diaries")) {
-      const auto diary = [journal = journal_](const std::string& id) {
-        return bank::diary(id, journal);
-      };
-      diaries_ = node.spawn(
-          behaviors::sharded(diary, options_of("diaries", {.num_shards = 6, .journal = journal_})),
-          "diaries");
-    }
     if (has(extras, "data")) {
       data_.emplace("logged",
                     node.distributed({.name = "logged", .journal = journal_, .num_shards = 6}));
@@ -192,18 +143,12 @@ class program {
           "checkpointed",
           node.distributed({.name = "checkpointed", .journal = journal_, .num_shards = 1}));
     }
-#endif
-#ifdef CASTY_SINCE_FE771399
     if (has(extras, "hosted")) {
       bank::host_wallets(node, extras.back());
     }
-#endif
-#ifdef CASTY_SINCE_B2A3626A
     if (has(extras, "chronicles")) {
       chronicles_.emplace(node, extras.back());
     }
-#endif
-#ifdef CASTY_SINCE_DBD01E44
     if (has_features_) {
       const auto planner = [journal = journal_,
                             is_past = has(extras, "past")](const std::string& id) {
@@ -218,7 +163,6 @@ class program {
     if (has_features_ || has(extras, "hosted")) {
       node.started();
     }
-#endif
   }
 
   std::string run(const std::string& line) {
@@ -226,18 +170,13 @@ class program {
     std::string argument;
     std::string note;
     std::istringstream(line) >> command >> argument >> note;
-#ifdef CASTY_SINCE_B2A3626A
     if (command == "chronicles" && chronicles_) {
       std::istringstream words(line.substr(command.size()));
       return chronicles_->run(words);
     }
-#endif
-#ifdef CASTY_SINCE_DBD01E44
     if (command == "features" && features_) {
       return use_features(*features_, line);
     }
-#endif
-#ifdef CASTY_SINCE_49A5C924
     if (data_.contains(command)) {
       try {
         return data_.at(command).run(argument, note);
@@ -246,14 +185,10 @@ class program {
         return std::string(to_string(failed.code()));
       }
     }
-    if (command == "diaries" && diaries_) {
-      return bank::use_diaries(node_, *diaries_, argument);
-    }
     if (command == "concurrent") {
       (void)casty::postgres_journal(place_, {.concurrent_appends = true});
       return "done";
     }
-#endif
     return command == "deposit"    ? deposit(argument)
            : command == "notes"    ? notes(argument)
            : command == "remember" ? remember(argument)
@@ -261,20 +196,16 @@ class program {
   }
 
  private:
-  [[nodiscard]] casty::sharding_options options_of([[maybe_unused]] const std::string& type,
+  [[nodiscard]] casty::sharding_options options_of(const std::string& type,
                                                    casty::sharding_options options) const {
-#ifdef CASTY_SINCE_DBD01E44
     if (has_features_) {  // for exports
       options.journal = journal_;
       options.name_prefix = type + '/';
     }
-#endif
-#ifdef CASTY_SINCE_49A5C924
     if (!place_.starts_with("host=")) {
       options.journal = journal_;
       options.replication = {.replicas = 2, .min_acks = 1};
     }
-#endif
     return options;
   }
 
@@ -325,31 +256,10 @@ class program {
   casty::journal journal_;
   casty::sharded_ref<bank::Account> accounts_;
   casty::sharded_ref<Service> remembered_;
-#ifdef CASTY_SINCE_49A5C924
   std::map<std::string, bank::data_commands> data_;
-  std::optional<casty::sharded_ref<bank::Diary>> diaries_;
-#endif
-#ifdef CASTY_SINCE_DBD01E44
   std::optional<bank::feature_commands> features_;
-#endif
-#ifdef CASTY_SINCE_B2A3626A
   std::optional<bank::chronicle_commands> chronicles_;
-#endif
 };
-
-#ifdef CASTY_SINCE_DBD01E44
-std::string use_client(casty::client_options options, const std::string& seed) {
-  options.seed_nodes = {seed};
-  options.start_timeout = deadline;
-  try {
-    casty::cluster_client client(options);
-    const auto accounts = client.sharded<bank::Account>("accounts").get();
-    (void)client.ask<bank::GetStatement>(accounts["0"].exactly_once(deadline)).get();
-  } catch (const casty::error& failed) {
-    return failed.what();
-  }
-  return "done";
-}
 
 void run_client(casty::client_options options, const std::string& seed, bool has_features) {
   options.seed_nodes = {seed};
@@ -362,33 +272,19 @@ void run_client(casty::client_options options, const std::string& seed, bool has
   }
   serve(client, [&](const std::string& line) { return use_features(features.value(), line); });
 }
-#endif
 
 void run(const std::vector<std::string>& arguments) {
   const std::vector<std::string> extras(arguments.begin() + 2, arguments.end());
-  casty::configuration config = casty::load_config(arguments[0]);
-#ifdef CASTY_SINCE_DBD01E44
-  config.cluster.client_secret = "only for clients";  // earlier releases refuse the key in a file
+  const casty::configuration config = casty::load_config(arguments[0]);
   clock_lag_ns = has(extras, "past") ? clock_lag_of(extras).count() : 0;
   if (has(extras, "client")) {
     run_client(casty::client_options_of(config), arguments[1], has(extras, "features"));
     return;
   }
-#endif
   casty::clustered_actor_system node(config);
-#ifdef CASTY_SINCE_49A5C924
-  casty::set_tracing(node, {.share = 1});  // nodes of 94109b0 must not get the traces
-#endif
+  casty::set_tracing(node, {.share = 1});
   program commands(node, arguments[1], extras);
-  serve(node, [&](const std::string& line) {
-#ifdef CASTY_SINCE_DBD01E44
-    if (line.starts_with("client ")) {
-      const std::string seed = line.substr(line.find(' ') + 1);
-      return use_client(casty::client_options_of(config), seed);
-    }
-#endif
-    return commands.run(line);
-  });
+  serve(node, [&](const std::string& line) { return commands.run(line); });
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// A node of the service of moving_service.py. It also compiles with release 0.3.
+// A node of the service of moving_service.py. It also compiles with the last release.
 //
 //   moving_node CASTY_TOML JOURNAL NUM_SHARDS [pinned=HOST:PORT]... [data=NAME]... [concurrent]
 //
@@ -34,10 +34,6 @@
 #include "casty/persistence/postgres_journal.hpp"
 #include "casty/persistence/sqlite_journal.hpp"
 #include "data_commands.hpp"
-
-#if __has_include("casty/cluster/archive.hpp")
-#define CASTY_HAS_ARCHIVES
-#endif
 
 namespace {
 
@@ -97,9 +93,7 @@ class program {
                                    .num_shards = options_.num_shards}));
       commands_.emplace(name, data_.at(name));
     }
-#ifdef CASTY_HAS_ARCHIVES
     node_.started();
-#endif
   }
 
   std::string run(const std::string& line) {
@@ -126,12 +120,10 @@ class program {
       const std::lock_guard lock(mutex_);
       return started_;
     }
-#ifdef CASTY_HAS_ARCHIVES
     if (command == "copy") {
       casty::back_up_sqlite_journal(options_.journal.value(), id);
       return "done";
     }
-#endif
     if (command == "local") {
       const auto account = node_.spawn(bank::account(id, options_.journal.value()));
       return std::to_string(node_.ask<bank::Deposit>(account, 1, note).get());
@@ -146,9 +138,7 @@ class program {
   casty::sharded_ref<bank::Account> spawn_type(const std::string& type, bool is_remembered) {
     casty::sharding_options options = options_;
     options.remember_in = is_remembered ? options.journal : std::nullopt;
-#ifdef CASTY_HAS_ARCHIVES
     options.name_prefix = type + '/';
-#endif
     const auto make_entity = [this, type, is_remembered](const std::string& id) {
       const std::lock_guard lock(mutex_);
       started_ += is_remembered ? id + ' ' : "";
@@ -208,7 +198,6 @@ class program {
       data.queue<std::string>("queue", {.timeout = timeout}).enqueue(note).get();
       return "done";
     }
-#ifdef CASTY_HAS_ARCHIVES
     if (verb == "jobs") {
       constexpr casty::duration day = casty::duration::seconds(86'400);
       const auto jobs = data.queue<std::string>("jobs", {.timeout = timeout, .attempts_max = 1});
@@ -218,7 +207,6 @@ class program {
       data.counter("today", {.timeout = timeout}).increment(7, day).get();
       return "done";
     }
-#endif
     return commands_.at(name).run(verb, note);
   }
 

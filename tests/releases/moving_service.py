@@ -39,23 +39,29 @@ class Service:
     types = 2  # of entities
 
     def __init__(
-        self, test, storage, nodes=1, shards=4, data=(), awaits_import=False, name="bank", log=None
+        self, test, storage, nodes=1, shards=4, data=(), awaits_import=False, name="bank", log=None,
+        keys=None, stored_address=None,
     ):
-        """`log` has the keys of [cluster.log]. Without it, the nodes have seeds and a data_dir."""
+        """`log` has the keys of [cluster.log]. Without it, the nodes have seeds and a data_dir.
+
+        `keys` replaces keys of casty.toml, or removes them with None. A single node can advertise
+        a `stored_address`, which its files contain.
+        """
         self.test = test
         self.data = data
         process = os.getpid()
         host = f"127.199.{process // 250 % 250}.{process % 250 + 1}"
-        self.addresses = [f"{host}:{next(self.ports)}" for _ in range(nodes)]
-        self.folders = [test.folder / each for each in self.addresses]
+        listening = [f"{host}:{next(self.ports)}" for _ in range(nodes)]
+        self.addresses = [stored_address] if stored_address else listening
+        self.folders = [test.folder / each for each in listening]
         self.files = [each / "bank.db" for each in self.folders]
         self.processes = {}
         self.wrapper = []  # a command that starts each node
         self.arguments = ["casty.toml", storage if "=" in storage else "bank.db", str(shards)]
         self.arguments += [f"pinned={each}" for each in self.addresses if storage == "pinned"]
         self.arguments += [f"data={each}" for each in data]
-        for address, folder in zip(self.addresses, self.folders):
-            keys = {
+        for address, folder in zip(listening, self.folders):
+            values = {
                 "system.name": name,
                 "system.workers": 1,
                 "cluster.host": host,
@@ -64,10 +70,17 @@ class Service:
                 **{f"cluster.log.{key}": value for key, value in (log or {}).items()},
             }
             if not log:
-                keys["cluster.seed_nodes"] = self.addresses[: 1 if storage == "pinned" else nodes]
-                keys["cluster.data_dir"] = "data_dir"
+                values["cluster.seed_nodes"] = self.addresses[: 1 if storage == "pinned" else nodes]
+                values["cluster.data_dir"] = "data_dir"
             folder.mkdir()
-            lines = [f"{key} = {json.dumps(value)}\n" for key, value in keys.items()]
+            values |= keys or {}
+            lines = [
+                f"{key} = {json.dumps(value)}\n" for key, value in values.items()
+                if value is not None
+            ]
+            if stored_address:
+                lines.append(f'cluster.advertise = "{stored_address}"\n')
+                lines.append(f'cluster.address_map = {{ "{stored_address}" = "{address}" }}\n')
             (folder / "casty.toml").write_text("".join(lines))
 
     def start_node(self, node, program=None):

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Compiles the unchanged examples of each release with today's library, and runs them.
+"""Compiles the unchanged examples of the last release with today's library, and runs them.
 
 usage: old_examples.py BUILD_FOLDER FOLDER_OF_POSTGRESQL COMPILER...
 
-CASTY_EXAMPLES selects programs by a regular expression for COMMIT/NAME.
+CASTY_EXAMPLES selects programs by a regular expression for their names.
 """
 
 import concurrent.futures
@@ -15,9 +15,8 @@ import subprocess
 import sys
 import tempfile
 
-from release_build import ROOT, check_commit, cluster_releases, run
+from release_build import ROOT, check_commit, last_release, run
 
-RELEASES = ["1bf866f", *cluster_releases()]
 BUILD, POSTGRES, *COMPILER = sys.argv[1:]
 LIBRARIES = pathlib.Path(BUILD) / "src"
 FLAGS = ["-std=c++20", "-O0", "-w", "-pthread", f"-I{ROOT / 'include'}", "-Iexamples"]
@@ -34,14 +33,6 @@ TUTORIAL = {
     "ticket": [(["sell"], "sold\n"), ([], "the ticket has expired\n")],
     "node": [],
     "service": [],
-}
-INCLUDE = re.compile(r'^#include "(.+?)"', re.MULTILINE)
-# With `overflow::backpressure`, `tell` threw in 1bf866f. The changelog names this difference.
-CHANGED_OUTPUT = {
-    ("1bf866f", "11_mailbox"): (
-        "// mailbox_full\n// try_tell: 0\n",
-        "// dead letter: Print, overflow\n",
-    ),
 }
 
 
@@ -60,15 +51,12 @@ def programs_of(folder):
     examples = folder / "examples"
     programs = {each.stem: [each] for each in sorted(examples.glob("[0-9]*.cpp"))}
     programs |= {each.stem: [each] for each in sorted(examples.glob("getting_started/*.cpp"))}
-    if (examples / "shop").exists():
-        programs["shop"] = [examples / "shop/main.cpp", *examples.glob("shop/bank.cpp")]
-        programs["shop_client"] = [examples / "shop/client.cpp"]
+    programs["shop"] = [examples / "shop/main.cpp", *examples.glob("shop/bank.cpp")]
+    programs["shop_client"] = [examples / "shop/client.cpp"]
     ledger = sorted(examples.glob("ledger/**/*.cpp"))
-    programs["ledger"] = [each for each in ledger if each.name != "no_postgres_place.cpp"]
-    if (folder / "tools/unity.py").exists():
-        programs["ledger"] = ledger_units(folder, programs["ledger"])
-    if (examples / "schema_lock").exists():
-        programs["schema_lock"] = [examples / "schema_lock/main.cpp"]
+    ledger = [each for each in ledger if each.name != "no_postgres_place.cpp"]
+    programs["ledger"] = ledger_units(folder, ledger)
+    programs["schema_lock"] = [examples / "schema_lock/main.cpp"]
     return programs
 
 
@@ -80,18 +68,6 @@ def ledger_units(folder, sources):
     unity = [sys.executable, folder / "tools/unity.py"]
     run([*unity, "--into", ledger, "unit", ledger, *joined])
     return alone + [ledger / each for each in run([*unity, "unit", ledger, *joined]).split()]
-
-
-def texts_of(folder, sources):
-    """The texts of the sources, and of the files of the examples that they include."""
-    texts, waiting = {}, list(sources)
-    while waiting:
-        path = waiting.pop().resolve()
-        if path.is_file() and path not in texts:
-            texts[path] = path.read_text()
-            for name in INCLUDE.findall(texts[path]):
-                waiting += [path.parent / name, folder / "examples" / name]
-    return frozenset(texts.values())
 
 
 def compile_source(folder, source):
@@ -117,10 +93,7 @@ def check_runs(program, runs):
 def check(folder, name, sources):
     program = folder / name
     run([*COMPILER, *(each.with_suffix(".o") for each in sources), "-o", program, *LINKED])
-    expected = folder / f"{name}.expected"
-    old_lines, new_lines = CHANGED_OUTPUT.get((folder.name, name), ("", ""))
-    expected.write_text(sources[0].read_text().replace(old_lines, new_lines))
-    compare = [sys.executable, folder / "tests/support/check_output.py", expected, program]
+    compare = [sys.executable, folder / "tests/support/check_output.py", sources[0], program]
     if name == "ledger":
         check_ledger(program)
     elif name == "counter_test":
@@ -137,7 +110,7 @@ def check(folder, name, sources):
         run([program, sources[0].with_name("schema.lock")])
     elif name.startswith("19_"):
         run([sys.executable, next(folder.glob("tests/*/two_processes.py")), program])
-    elif name.startswith(NEEDS_SERVER) or (folder.name, name) == ("94109b0", "25_task_queue"):
+    elif name.startswith(NEEDS_SERVER):
         run([sys.executable, ROOT / "tests/support/postgres_server.py", POSTGRES, *compare])
     else:
         run(compare, cwd=folder)
@@ -145,30 +118,25 @@ def check(folder, name, sources):
 
 def main():
     passed = failed = 0
-    seen = set()  # a program that is the same in several releases runs once
-    for commit in RELEASES:
-        folder = extract(commit)
-        programs = {}
-        for name, sources in programs_of(folder).items():
-            texts = texts_of(folder, sources)
-            is_chosen = re.search(os.environ.get("CASTY_EXAMPLES", ""), f"{commit}/{name}")
-            if is_chosen and texts not in seen:
-                seen.add(texts)
-                programs[name] = sources
-        with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-            compiled = {
-                name: [pool.submit(compile_source, folder, each) for each in sources]
-                for name, sources in programs.items()
-            }
-        for name, sources in programs.items():
-            try:
-                for each in compiled[name]:
-                    each.result()
-                check(folder, name, sources)
-                passed += 1
-            except SystemExit as failure:
-                print(f"{commit}, {name}: {failure}")
-                failed += 1
+    folder = extract(last_release())
+    programs = {
+        name: sources for name, sources in programs_of(folder).items()
+        if re.search(os.environ.get("CASTY_EXAMPLES", ""), name)
+    }
+    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        compiled = {
+            name: [pool.submit(compile_source, folder, each) for each in sources]
+            for name, sources in programs.items()
+        }
+    for name, sources in programs.items():
+        try:
+            for each in compiled[name]:
+                each.result()
+            check(folder, name, sources)
+            passed += 1
+        except SystemExit as failure:
+            print(f"{name}: {failure}")
+            failed += 1
     print(f"{passed} passed, {failed} failed")
     return failed != 0 or passed == 0
 

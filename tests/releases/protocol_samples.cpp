@@ -13,24 +13,12 @@
 #include "casty/cluster.hpp"
 #include "casty/sharding/detail/shard_messages.hpp"
 #include "casty/sharding/detail/shard_number.hpp"
+#include "cluster/membership/membership_messages.hpp"
 #include "consensus/raft_codec.hpp"
+#include "persistence/checksum.hpp"
 #include "remote/opcodes.hpp"
 #include "support/bytes.hpp"
 #include "support/recorded_node.hpp"
-
-// record.py compiles this file with the sources of a release.
-#if __has_include("cluster/membership_messages.hpp")
-#include "cluster/membership_messages.hpp"
-#else
-#include "cluster/membership/membership_messages.hpp"
-#endif
-#if __has_include("persistence/checksum.hpp")
-#include "persistence/checksum.hpp"
-using casty::detail::checksum;
-#else
-#include "consensus/checksum.hpp"
-using casty::consensus::checksum;
-#endif
 
 namespace releases {
 
@@ -199,7 +187,7 @@ void add_raft_messages(samples& made) {
                                                .term = 4,
                                                .voters = {5, 7},
                                                .size = 200,
-                                               .checksum = checksum(piece),
+                                               .checksum = casty::detail::checksum(piece),
                                                .offset = 100,
                                                .piece = piece,
                                                .sent_at = sent_at});
@@ -233,8 +221,8 @@ void add_handshake(samples& made) {
   pass("welcome", dialer);
 }
 
-// two_nodes.txt contains all other opcodes. The number of dropped messages depends on the order of
-// turns, so the sample ends after the first one.
+// The golden files of tests/remote have the other opcodes. The number of dropped messages depends
+// on the order of turns, so the sample ends after the first one.
 void add_dropped(samples& made) {
   casty::simulation::world world(1);
   casty::simulation::fabric links(world);
@@ -343,7 +331,7 @@ void add_enums(samples& made) {
 
 }  // namespace
 
-samples protocol_samples() {
+samples member_samples() {
   samples made;
   add_changes_and_snapshots(made);
   add_membership_messages(made);
@@ -352,6 +340,14 @@ samples protocol_samples() {
   add_dropped(made);
   add_sharding(made);
   add_enums(made);
+  return made;
+}
+
+samples all_samples() {
+  samples made = member_samples();
+  made.merge(replication_samples());
+  made.merge(client_samples());
+  made.merge(entity_samples());
   return made;
 }
 

@@ -6,7 +6,6 @@
 #include <map>
 #include <string>
 
-#include "casty/core/error.hpp"
 #include "net/peer/handshake.hpp"
 
 namespace releases {
@@ -14,14 +13,16 @@ namespace releases {
 /// Bytes by the name of the sample, which has the form "kind/name".
 using samples = std::map<std::string, std::string>;
 
-/// The values of the samples never change, because node_protocol_4.txt contains their bytes.
-[[nodiscard]] samples protocol_samples();
-/// The additions of version 5, and of the levels 5 and 6. node_protocol_5.txt contains their bytes.
-[[nodiscard]] samples protocol_5_samples();
-/// The additions of version 6 and of level 7, in node_protocol_6.txt.
-[[nodiscard]] samples protocol_6_samples();
-/// The additions of version 7 and of level 8, in node_protocol_7.txt.
-[[nodiscard]] samples protocol_7_samples();
+/// Membership, Raft, the handshake, shards and enums. record.py also compiles the samples with the
+/// last release, whose file node_protocol_N.txt has their bytes. So their values must not change.
+[[nodiscard]] samples member_samples();
+/// Replicated types: their changes of the agreed log, notes and gossip records.
+[[nodiscard]] samples replication_samples();
+/// The admission, the handshake and the polls of a client.
+[[nodiscard]] samples client_samples();
+/// Messages to and about entities.
+[[nodiscard]] samples entity_samples();
+[[nodiscard]] samples all_samples();
 
 /// The side that accepts the connection in the samples "handshake/...".
 inline const casty::net::node_credentials& acceptor_credentials() {
@@ -32,8 +33,5 @@ inline const casty::net::node_credentials& acceptor_credentials() {
 [[nodiscard]] const casty::net::node_credentials& credentials_with_clients();
 inline constexpr casty::net::nonce acceptor_nonce = {9, 8, 7};
 inline constexpr std::uint64_t acceptor_received = 17;
-
-/// An `opcode::failed` with a reason.
-[[nodiscard]] std::string failure_sample(std::uint16_t version, casty::errc failure);
 
 }  // namespace releases

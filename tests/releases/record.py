@@ -3,28 +3,56 @@
 
 usage: record.py COMMIT FOLDER_OF_POSTGRES_PROGRAMS PART...
 
-The parts are journal, values, node, clusters, erasure, protocol, reference, signatures,
-schema_lock, ledger and ledger_nodes. Existing files are never replaced.
+The parts are journal, values, node, clusters, services, erasure, pinned, protocol, reference,
+schema_lock, ledger, ledger_nodes and ledger_postgres. A part with the prefix `edition/` is written
+by a program with the edition, into that subfolder. Existing files are never replaced.
 """
 
 import contextlib
 import os
 import pathlib
+import re
 import shlex
 import shutil
 import sqlite3
 import sys
 import tempfile
+import unittest
 
+import storage_moves
 import stored_clusters
 import stored_erasure
+import stored_services
+from interrupted_erasure import ErasureTest
 from mixed_cluster import Cluster, Version
-from release_build import CLUSTER, CORE, HERE, Release, run
-from signatures import signatures_in
+from moving_service import ServiceTest
+from release_build import CLUSTER, CORE, DDATA, HERE, Release, run
 from stored_files import dump_postgres, pack
 
 sys.path.append(str(HERE.parent / "support"))
 from postgres_server import PostgresServer  # noqa: E402
+
+EDITION = 2027
+
+
+def flags_for(folder):
+    return [f"-DCASTY_EDITION={EDITION}"] if folder.name == "edition" else []
+
+
+def keys_for(folder):
+    return {"system.edition": EDITION} if folder.name == "edition" else {}
+
+
+def in_test(base, release, node, write):
+    """Calls `write` with a test of the class `base`, which runs the programs of the release."""
+    class Recording(base):
+        tool, program = release.casty(), node
+
+        def runTest(self):
+            write(self)
+
+    if not unittest.TextTestRunner().run(Recording()).wasSuccessful():
+        sys.exit("the part is not recorded")
 
 
 def write_postgres(command, programs, dump):
@@ -38,7 +66,7 @@ def write_postgres(command, programs, dump):
 
 
 def journal(release, programs, folder):
-    writer = release.program(["write_journal.cpp", "bank.cpp"], CORE)
+    writer = release.program(["write_journal.cpp", "bank.cpp"], CORE, flags_for(folder))
     run([writer, folder / "journal.sqlite"])
     write_postgres([writer], programs, folder / "journal.sql")
 
@@ -48,7 +76,7 @@ def values(release, programs, folder):
 
 
 def node(release, programs, folder):
-    writer = release.program(["write_node.cpp", "bank.cpp"], CLUSTER)
+    writer = release.program(["write_node.cpp", "bank.cpp"], CLUSTER, flags_for(folder))
     pinned, moving = folder / "sqlite_node", folder / "postgres_node"
     pinned.mkdir()
     run([writer, pinned / "data_dir", pinned / "node.sqlite"])
@@ -61,31 +89,41 @@ def node(release, programs, folder):
 def clusters(release, programs, folder):
     version, casty = Version.of(release), release.casty()
     for setup in stored_clusters.SETUPS:
-        setup = setup._replace(
-            has_features=release.has_features, has_hosted=release.has_hosted,
-            has_chronicles=release.has_chronicles,
-        )
         with Cluster(setup, casty, programs) as cluster:
+            cluster.keys |= keys_for(folder)
             stored_clusters.record(cluster, version, folder / str(setup))
 
 
+def services(release, programs, folder):
+    def write(test):
+        test.postgres_programs = programs
+        stored_services.record(test, keys_for(folder), folder)
+
+    program = release.program(["meter_node.cpp"], DDATA)
+    in_test(stored_services.MeterTest, release, program, write)
+
+
 def erasure(release, programs, folder):
-    stored_erasure.record(release.casty(), release.erasing_node(), folder / "erasure.tar.xz")
+    in_test(ErasureTest, release, release.erasing_node(),
+            lambda test: stored_erasure.record(test, keys_for(folder), folder / "erasure.tar.xz"))
+
+
+def pinned(release, programs, folder):
+    program = release.program(["moving_node.cpp", "bank.cpp"], DDATA)
+    in_test(ServiceTest, release, program,
+            lambda test: storage_moves.record(test, folder / "pinned.tar.xz"))
 
 
 def protocol(release, programs, folder):
-    samples = ["protocol_samples.cpp", *(f"protocol_{each}_samples.cpp" for each in (5, 6, 7))]
+    samples = [each.name for each in sorted(HERE.glob("*_samples.cpp"))]
     writer = release.program(["write_protocol.cpp", *samples], CLUSTER)
-    (folder / "node_protocol_7.txt").write_text(run([writer]))
+    header = (release.source / "src/net/peer/handshake.hpp").read_text()
+    version = re.search(r"version_max = (\d+)", header)[1]
+    (folder / f"node_protocol_{version}.txt").write_text(run([writer]))
 
 
 def reference(release, programs, folder):
     shutil.copy(release.source / "docs/reference.toml", folder)
-
-
-def signatures(release, programs, folder):
-    lines = signatures_in(release.source / "include")
-    (folder / "signatures.txt").write_text("\n".join(lines) + "\n")
 
 
 def schema_lock(release, programs, folder):
@@ -112,25 +150,42 @@ def ledger_nodes(release, programs, folder):
     shutil.rmtree(files)
 
 
+def ledger_postgres(release, programs, folder):
+    files = folder / "ledger_postgres"
+    server = PostgresServer(programs)
+    try:
+        settle(release, files, "--journal", f"postgres:{server.conninfo}")
+        dump_postgres(server, files / "ledger.sql")
+    finally:
+        server.stop()
+
+
+def record(release, programs, write, folder):
+    with tempfile.TemporaryDirectory() as temporary:
+        written = pathlib.Path(temporary, folder.name)
+        written.mkdir()
+        write(release, programs, written)
+        files = list(written.iterdir())
+        for each in files:
+            if (folder / each.name).exists():
+                sys.exit(f"{folder / each.name} exists, and the files of a release never change")
+        folder.mkdir(parents=True, exist_ok=True)
+        for each in files:
+            shutil.move(each, folder)
+
+
 def main():
-    writers = (
-        journal, values, node, clusters, erasure, protocol, reference, signatures, schema_lock,
-        ledger, ledger_nodes,
-    )
-    parts = {each.__name__: each for each in writers}
+    with_edition = (journal, node, clusters, services, erasure)
+    others = (values, pinned, protocol, reference, schema_lock, ledger, ledger_nodes,
+              ledger_postgres)
+    parts = {each.__name__: each for each in with_edition + others}
+    parts |= {f"edition/{each.__name__}": each for each in with_edition}
     if len(sys.argv) < 4 or not set(sys.argv[3:]) <= set(parts):
         sys.exit(__doc__)
     commit, programs, *chosen = sys.argv[1:]
-    compiler = shlex.split(os.environ.get("CXX", "c++"))
-    with Release(commit, compiler) as release, tempfile.TemporaryDirectory() as temporary:
+    with Release(commit, shlex.split(os.environ.get("CXX", "c++"))) as release:
         for name in chosen:
-            parts[name](release, programs, pathlib.Path(temporary))
-        for each in pathlib.Path(temporary).iterdir():
-            if (HERE / commit / each.name).exists():
-                sys.exit(f"{commit}/{each.name} exists, and the files of a release never change")
-        (HERE / commit).mkdir(exist_ok=True)
-        for each in list(pathlib.Path(temporary).iterdir()):
-            shutil.move(each, HERE / commit)
+            record(release, programs, parts[name], (HERE / commit / name).parent)
 
 
 if __name__ == "__main__":

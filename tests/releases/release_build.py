@@ -1,4 +1,4 @@
-"""Builds the libraries of an earlier release from its commit, and links programs with them."""
+"""Builds the libraries of a release from its commit, and links programs with them."""
 
 import fcntl
 import hashlib
@@ -13,6 +13,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 CORE = ["casty-core"]
 CLUSTER = ["casty-cluster", "casty-core"]
+DDATA = ["casty-ddata", "casty-observe", *CLUSTER]
 OPTIONS = [
     "-Ddebug=false", "-Doptimization=0", "-Db_ndebug=false",
     "-Dtests=disabled", "-Dexamples=auto", "-Dbench=disabled", "-Dpostgres=enabled",
@@ -22,10 +23,8 @@ CACHED = ["ccache", "g++"]
 TESTED_OPTIONS = ["-Doptimization=2", "-Db_ndebug=true"]
 
 
-def cluster_releases():
-    lines = (HERE / "cluster_releases.txt").read_text().splitlines()
-    commits = [each for each in lines if each and not each.startswith("#")]
-    return commits or sys.exit("cluster_releases.txt names no release")
+def last_release():
+    return (HERE / "last_release.txt").read_text().strip()
 
 
 def run(command, **options):
@@ -57,11 +56,7 @@ class Release:
         self.commit = commit
         self.compiler = list(compiler)
         self.meson = list(meson)
-        self.has_data = commit not in ("1bf866f", "94109b0")  # also replicas, and stores of the log
-        self.has_features = self.has_data and commit != "49a5c924"  # see feature_commands.hpp
-        self.has_hosted = self.has_features and commit != "dbd01e44"  # see hosted_commands.hpp
-        self.has_chronicles = self.has_hosted and commit != "fe771399"  # chronicle_commands.hpp
-        is_cached = self.has_data and [os.path.basename(each) for each in compiler] == CACHED
+        is_cached = [os.path.basename(each) for each in compiler] == CACHED
         self.options = OPTIONS + (TESTED_OPTIONS if is_cached else [])
         identity = run([*compiler, "--version"]) + shlex.join([*compiler, *self.options])
         key = hashlib.sha256(identity.encode()).hexdigest()[:12]
@@ -95,26 +90,26 @@ class Release:
         jobs = str(len(os.sched_getaffinity(0)))
         run([*self.meson, "compile", "-C", self.build, "-j", jobs, *targets])
 
-    def program(self, sources, libraries):
+    def program(self, sources, libraries, flags=()):
         """Builds a program from files of this folder, and returns its path.
 
         The first source gives the name. The sources may use the internal headers of the release.
         """
         self.compile(*libraries)
+        objects = [self.object_of(each, flags) for each in sources]
         folder = self.build / "src"
         program = self.build / pathlib.Path(sources[0]).stem
         # Meson's tests have LD_LIBRARY_PATH, with the current libraries. RPATH takes precedence,
         # but only for the libraries that the program names itself.
         run([
-            *self.compiler, *map(self.object_of, sources), "-o", program, "-pthread", f"-L{folder}",
+            *self.compiler, *objects, "-o", program, "-pthread", f"-L{folder}",
             "-Wl,--no-as-needed", *(f"-l{each}" for each in libraries),
             f"-Wl,--disable-new-dtags,-rpath,{folder}",
         ])
         return program
 
     def mixed_node(self):
-        libraries = ["casty-ddata", "casty-observe", *CLUSTER] if self.has_data else CLUSTER
-        return self.program(["mixed_node.cpp", "bank.cpp"], libraries)
+        return self.program(["mixed_node.cpp", "bank.cpp"], DDATA)
 
     def casty(self):
         self.compile("tools/casty/casty:executable")
@@ -123,14 +118,14 @@ class Release:
     def erasing_node(self):
         return self.program(["erasing_node.cpp"], ["casty-observe", *CLUSTER])
 
-    def object_of(self, source):
-        inputs = [HERE / source, *sorted(HERE.glob("*.hpp"))]
-        digest = hashlib.sha256(b"".join(each.read_bytes() for each in inputs)).hexdigest()[:12]
+    def object_of(self, source, flags):
+        inputs = [each.read_bytes() for each in [HERE / source, *sorted(HERE.glob("*.hpp"))]]
+        digest = hashlib.sha256(b"".join(inputs) + shlex.join(flags).encode()).hexdigest()[:12]
         path = self.build / f"{source}.{digest}.o"
         if not path.exists():
             includes = [self.source / "include", self.source / "src", self.source / "tests"]
             run([
-                *self.compiler, "-std=c++20", "-O0", "-pthread", "-DCASTY_HAS_POSTGRES",
+                *self.compiler, "-std=c++20", "-O0", "-pthread", "-DCASTY_HAS_POSTGRES", *flags,
                 *(f"-I{each}" for each in includes), "-c", HERE / source, "-o", f"{path}.part",
             ])
             os.replace(f"{path}.part", path)

@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
-"""Removes types with the steps of docs/types.md, in files and in PostgreSQL, also with an earlier
-release. Also checks the offsets of projections against a real PostgreSQL server.
+"""Removes types with the steps of docs/types.md, in files and in PostgreSQL. Also checks the
+offsets of projections against a real PostgreSQL server.
 
-usage: retired_types.py COMMIT CASTY RETIRING_NODE FOLDER_OF_POSTGRES MESON COMPILER...
+usage: retired_types.py CASTY RETIRING_NODE FOLDER_OF_POSTGRES [MESON COMPILER...]
+
+With MESON and COMPILER, it runs the tests with the last release instead.
 """
 
 import os
@@ -12,7 +14,7 @@ import sys
 import unittest
 
 from moving_service import TIMEOUT, Service, ServiceTest, wait_until
-from release_build import CLUSTER, HERE, Release
+from release_build import CLUSTER, HERE, Release, last_release
 
 sys.path.append(str(HERE.parent / "support"))
 from postgres_server import PostgresServer  # noqa: E402
@@ -101,7 +103,7 @@ class Database(PostgresServer):
 
 
 class RetirementTest(ServiceTest):
-    earlier = postgres_programs = None
+    postgres_programs = None
 
     def postgres(self):
         server = Database(self)
@@ -123,44 +125,13 @@ class RetirementTest(ServiceTest):
         self.check_empty_return(target, self.program)
         target.kill()
 
-    def test_a_projection_continues_after_a_rollback_and_after_an_edited_event(self):
-        server = self.postgres()
-        shop = Shop(self, server.uri)
 
-        def restart_and_project(program):
-            shop.restart(["orders"], program)
-            shop.ask("add orders 0 text")
-            wait_until("the event is projected", lambda: shop.count("projected"))
-            return shop.count("resets")
-
-        programs = (self.program, self.earlier, self.program)
-        self.assertEqual([restart_and_project(each) for each in programs], [1, 0, 0])
-        server.rows(
-            """INSERT INTO casty.entities(id, name, last) VALUES(0, 'other', 1);
-               INSERT INTO casty.events(entity, sequence, type, bytes)
-                 SELECT 0, 1, min(id), 'before' FROM casty.types"""
-        )
-        server.await_offset()
-        shop.kill()
-        server.rows("UPDATE casty.events SET bytes = 'after' WHERE entity = 0")
-
-        self.assertEqual(restart_and_project(self.program), 0)
-
-
-class WithRelease05(RetirementTest):
-    """Also has the tests that need no earlier release."""
-
-    def test_a_drop_in_files_waits_for_the_update_and_allows_a_rollback(self):
-        shop = Shop(self, nodes=3).start(self.earlier).fill()
-        shop.stop()
-        shop.arguments = ["orders"]
-        shop.start_node(2, self.earlier)
-        shop.start(nodes=[0, 1]).await_dormancy()
-        self.assertIn("'coupons'", shop.casty("cluster", "export", "mixed", status=1).stdout)
-        refused = shop.casty("cluster", "drop", "coupons", "--yes", status=1)
-        self.assertIn(f"{shop.addresses[2]} does not reply", refused.stderr)
+class Retirement(RetirementTest):
+    def test_a_drop_in_files_asks_first_and_removes_all_bytes(self):
+        shop = Shop(self, nodes=3).start().fill()
         shop.restart(["orders"])
         shop.await_dormancy()
+        self.assertIn("'coupons'", shop.casty("cluster", "export", "dormant", status=1).stdout)
         plan = self.casty("cluster", "drop", "coupons", status=2).stderr  # without --node
         self.assertRegex(plan, r"for good.*\([1-9]\d+ records written\)")
         shop.casty("cluster", "export", "unconfirmed", "--skip", "tills", status=1)
@@ -176,7 +147,7 @@ class WithRelease05(RetirementTest):
             "the bytes are gone",
             lambda: all(SECRET.encode() not in each.read_bytes() for each in files),
         )
-        self.check_empty_return(shop, self.earlier)
+        self.check_empty_return(shop, self.program)
         shop.kill()
         self.check_restore("next")
 
@@ -220,7 +191,7 @@ class WithRelease05(RetirementTest):
         )
         shop.drop()
         shop.casty("cluster", "export", "next")
-        self.check_empty_return(shop, self.earlier)
+        self.check_empty_return(shop, self.program)
         self.check_restore("next")
         self.check_restore("dormant", "--skip=coupons", "--skip=tills", "--skip-names=coupons/")
 
@@ -242,7 +213,7 @@ class WithRelease05(RetirementTest):
 
     def test_the_script_keeps_the_entities_of_a_renamed_type(self):
         server = self.postgres()
-        shop = Shop(self, server.uri).start(self.earlier).fill()
+        shop = Shop(self, server.uri).start().fill()
         shop.restart(["vouchers"])
         self.assertEqual(shop.texts("vouchers"), [SECRET] * 8)
 
@@ -280,8 +251,31 @@ class WithRelease05(RetirementTest):
         wait_until("the projection begins again", lambda: shop.count("resets") == 2)
 
 
-class SinceRelease06(RetirementTest):
-    """The release has dormant types and drops, too."""
+class WithLastRelease(RetirementTest):
+    earlier = None
+
+    def test_a_projection_continues_after_a_rollback_and_after_an_edited_event(self):
+        server = self.postgres()
+        shop = Shop(self, server.uri)
+
+        def restart_and_project(program):
+            shop.restart(["orders"], program)
+            shop.ask("add orders 0 text")
+            wait_until("the event is projected", lambda: shop.count("projected"))
+            return shop.count("resets")
+
+        programs = (self.program, self.earlier, self.program)
+        self.assertEqual([restart_and_project(each) for each in programs], [1, 0, 0])
+        server.rows(
+            """INSERT INTO casty.entities(id, name, last) VALUES(0, 'other', 1);
+               INSERT INTO casty.events(entity, sequence, type, bytes)
+                 SELECT 0, 1, min(id), 'before' FROM casty.types"""
+        )
+        server.await_offset()
+        shop.kill()
+        server.rows("UPDATE casty.events SET bytes = 'after' WHERE entity = 0")
+
+        self.assertEqual(restart_and_project(self.program), 0)
 
     def drop_in_mixed_cluster(self, dropping, other):
         """The first node runs the drop, and the other program then finds the types empty."""
@@ -333,11 +327,13 @@ class SinceRelease06(RetirementTest):
 
 
 def main():
-    commit, tool, program, RetirementTest.postgres_programs, meson, *compiler = sys.argv[1:]
+    tool, program, RetirementTest.postgres_programs, *build_tools = sys.argv[1:]
     RetirementTest.tool, RetirementTest.program = os.path.abspath(tool), os.path.abspath(program)
-    with Release(commit, compiler, [meson]) as release:
-        RetirementTest.earlier = release.program(["retiring_node.cpp"], ["casty-observe", *CLUSTER])
-    tests = SinceRelease06 if release.has_chronicles else WithRelease05
+    if build_tools:
+        with Release(last_release(), build_tools[1:], build_tools[:1]) as release:
+            libraries = ["casty-observe", *CLUSTER]
+            WithLastRelease.earlier = release.program(["retiring_node.cpp"], libraries)
+    tests = WithLastRelease if build_tools else Retirement
     unittest.main(argv=sys.argv[:1], defaultTest=tests.__name__, verbosity=2)
 
 

@@ -1,5 +1,4 @@
-// A node for retired_types.py. It also compiles with release 0.5.
-// This is an unchanged program of 0.6 that must be able to roll back. Do not add later options.
+// A node for retired_types.py. It also compiles with the last release.
 //
 //   retiring_node TYPE...
 //

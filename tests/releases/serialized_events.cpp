@@ -1,4 +1,4 @@
-// A journal of release 0.5 may serialize whole events, with a `stored_as` for their types.
+// A journal of a user may serialize whole events, with a `stored_as` for their types.
 #include "casty/persistence/journal.hpp"
 
 #include <cstddef>

@@ -14,9 +14,12 @@ from hosted import Payments
 from mixed_cluster import Cluster, Etcd, Setup, Version
 from processes import check, run_together
 from release_build import HERE
-from stored_files import dump_postgres, pack, unpack
+from stored_files import dump_postgres, pack, stored, unpack
 
-SETUPS = [Setup("raft", "files"), Setup("postgres", "postgres"), Setup("etcd", "files")]
+SETUPS = [
+    Setup(log, journal, has_features=True, has_hosted=True, has_chronicles=True)
+    for log, journal in (("raft", "files"), ("postgres", "postgres"), ("etcd", "files"))
+]
 CLAIMS = "SELECT last FROM casty.entities WHERE name = 'casty.claims/mixed/accounts'"
 
 
@@ -26,7 +29,7 @@ def write_on_each_node(cluster, prefix):
 
 
 def fill(cluster, version):
-    cluster.is_past = cluster.setup.has_features
+    cluster.is_past = True
     cluster.start_all(version)
     if cluster.postgres:
         cluster.any_node().run("concurrent")
@@ -37,22 +40,16 @@ def fill(cluster, version):
     # The second cluster leaves a second claim, or a second list of stores.
     cluster.form_again(version)
     write_on_each_node(cluster, "b")
-    if cluster.setup.has_chronicles:
-        cluster.chronicles.plant(cluster)
+    cluster.chronicles.plant(cluster)
     write_on_each_node(cluster, "c")
     for name in cluster.objects:
         cluster.any_node().run(f"{name} occupy")
-    if cluster.setup.has_hosted:
-        # An old call waits for up to five minutes if its first attempt after the start is lost.
-        # So only the clusters of 0.5 have open calls; mixed_versions.py checks the later releases.
-        if cluster.setup.has_chronicles:
-            cluster.payments.plant_without_calls(cluster)
-        else:
-            cluster.payments.plant(cluster, "expiring")
-    if cluster.setup.has_features:
-        features.plant(cluster)
-        features.export_archive(cluster, cluster.folder / "cluster.archive")
-        features.expect(cluster.start_client(version), "read log", "begin early")
+    # An old call waits for up to five minutes if its first attempt after the start is lost. So
+    # only the clusters of 0.5 have open calls; mixed_versions.py checks those of the last release.
+    cluster.payments.plant_without_calls(cluster)
+    features.plant(cluster)
+    features.export_archive(cluster, cluster.folder / "cluster.archive")
+    features.expect(cluster.start_client(version), "read log", "begin early")
     cluster.any_node().run("checkpointed checkpoint")
     cluster.settle()
 
@@ -73,16 +70,14 @@ def record(cluster, version, folder):
         "remembered": cluster.remembered,
         "replies": cluster.replies,
         "additions": cluster.additions,
-        "has_features": cluster.setup.has_features,
+        "has_features": True,
+        "payments": vars(cluster.payments),
+        "chronicles": vars(cluster.chronicles),
     }
-    if cluster.setup.has_hosted:
-        history["payments"] = vars(cluster.payments)
-    if cluster.setup.has_chronicles:
-        history["chronicles"] = vars(cluster.chronicles)
     (folder / "history.json").write_text(json.dumps(history) + "\n")
     if cluster.setup.journal == "files":
         pack(cluster.folder, "node-?/**/*", folder / "nodes.tar.xz")
-    if cluster.setup.has_features and not cluster.etcd:
+    if not cluster.etcd:
         pack(cluster.folder, "cluster.archive", folder / "archive.tar.xz")
     if cluster.postgres:
         dump_postgres(cluster.postgres, folder / "cluster.sql")
@@ -159,9 +154,6 @@ def continue_from(folder, cluster, version, keeps_log):
             features.expect(cluster.any_node(), "use by-member")
             features.expect(cluster.start_client(version), "use by-client")
             features.harvest(cluster, ["by-member", "by-client"])
-            level = cluster.status()["required_level"]
-            expected = 8 if cluster.setup.has_hosted else 7
-            check(level == expected, f"the cluster requires level {level}")
         if cluster.setup.has_hosted:
             cluster.payments.harvest(cluster)
         if cluster.setup.has_chronicles:
@@ -178,9 +170,7 @@ def main():
     version = Version.current(node)
     cases = {}
     for setup in SETUPS:
-        folders = sorted(HERE.glob(f"*/{setup}"))
-        check(folders, f"no release has the folder {setup}")
-        for folder in folders:
+        for folder in stored(str(setup)):
             # Without their log, the files of etcd's cluster are like those of Raft's cluster.
             for keeps_log in [True] if setup.log == "etcd" else [True, False]:
                 name = f"{folder.relative_to(HERE)} {'with' if keeps_log else 'without'} its log"

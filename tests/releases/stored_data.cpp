@@ -18,6 +18,7 @@
 #include "casty/core/detail/fencing_token.hpp"
 #include "ddata/shard/shard_log.hpp"
 #include "persistence/detail/applied_requests.hpp"
+#include "release_folders.hpp"
 #include "sharding/storage/journal_claims.hpp"
 #include "stored_node.hpp"
 #include "support/folder.hpp"
@@ -56,24 +57,22 @@ std::string restore_dump(const std::string& path) {
 // Calls `check` with a copy of each journal `name` of all releases, and with its original path.
 template <class Check>
 void for_each_journal(const std::string& name, const Check& check) {
-  int count = 0;
-  for (const auto& file :
-       std::filesystem::recursive_directory_iterator(support::source_path("tests/releases"))) {
-    const std::filesystem::path& path = file.path();
+  const auto files = releases::stored_files(name + ".sqlite");
+  CHECK(files.size() >= 7);
+  for (const std::filesystem::path& path : files) {
     INFO(path.string());
-    if (path.filename() == name + ".sqlite") {
-      const support::folder folder;
-      std::filesystem::copy(path, folder.file("journal"));
-      check(folder.file("journal"), path);
-      ++count;
-    }
-#ifdef CASTY_POSTGRES_BIN
-    if (path.filename() == name + ".sql") {
-      check(restore_dump(path), path);
-    }
-#endif
+    const support::folder folder;
+    std::filesystem::copy(path, folder.file("journal"));
+    check(folder.file("journal"), path);
   }
-  CHECK(count > 0);
+#ifdef CASTY_POSTGRES_BIN
+  const auto dumps = releases::stored_files(name + ".sql");
+  CHECK(dumps.size() == files.size());
+  for (const std::filesystem::path& path : dumps) {
+    INFO(path.string());
+    check(restore_dump(path), path);
+  }
+#endif
 }
 
 // "a1", "a2" and so on.
@@ -113,13 +112,20 @@ TEST_CASE("releases/stored_data: a journal has all its entities, events and snap
   });
 }
 
-TEST_CASE("releases/stored_data: events have the commit times of b2a3626a, and earlier ones none") {
+TEST_CASE("releases/stored_data: events keep their commit times, and have none before b2a3626a") {
   // The values of the column `committed_at`, by the file of the journal.
-  const std::map<std::string, std::int64_t> seconds = {{"b2a3626a/journal.sqlite", 1'799'054'155},
-                                                       {"b2a3626a/journal.sql", 1'799'054'156}};
+  const std::map<std::string, std::int64_t> seconds = {
+      {"b2a3626a/journal.sqlite", 1'799'054'155},
+      {"b2a3626a/journal.sql", 1'799'054'156},
+      {"5690be45/journal.sqlite", 1'799'402'388},
+      {"5690be45/journal.sql", 1'799'402'390},
+      {"5690be45/edition/journal.sqlite", 1'799'402'398},
+      {"5690be45/edition/journal.sql", 1'799'402'400},
+  };
   for_each_journal("journal", [&](const std::string& place, const std::filesystem::path& original) {
     blocking_journal journal(bank::open_journal(place));
-    const auto found = seconds.find(original.parent_path().filename() / original.filename());
+    const auto found =
+        seconds.find(original.lexically_relative(support::source_path("tests/releases")));
     casty::commit_time expected;
     if (found != seconds.end()) {
       expected = std::chrono::sys_seconds(std::chrono::seconds(found->second));
@@ -245,16 +251,6 @@ TEST_CASE("releases/stored_data: log records and checkpoints restore each kind o
 }
 #endif
 
-TEST_CASE("releases/stored_data: the references since 49a5c924 load") {
-  for (const std::string release : {"49a5c924", "dbd01e44", "fe771399", "b2a3626a"}) {
-    const casty::configuration loaded =
-        casty::load_config(support::source_path("tests/releases/" + release + "/reference.toml"));
-
-    CHECK(loaded.warnings.empty());
-    CHECK(loaded.defaults.dispatcher == casty::dispatcher::shared);
-  }
-}
-
 std::string file_of_0_5(const std::string& name) {
   return support::folder::text_of(support::source_path("tests/releases/fe771399/" + name));
 }
@@ -265,6 +261,23 @@ std::string replaced(std::string text, const std::string& from, const std::strin
     text.replace(at, from.size(), to);
   }
   return text;
+}
+
+TEST_CASE("releases/stored_data: the reference of each release loads") {
+  const auto files = releases::stored_files("reference.toml");
+  CHECK(files.size() >= 6);
+  for (const std::filesystem::path& path : files) {
+    INFO(path.string());
+    // The first one needs an upgrade step, and has a key of the Python library without an effect.
+    const bool is_first = path.parent_path().filename() == "1bf866f";
+    const std::string text = support::folder::text_of(path);
+
+    const casty::configuration loaded = casty::parse_config(
+        is_first ? replaced(text, "unreachable_seconds", "unreachable_timeout_seconds") : text);
+
+    CHECK(loaded.warnings.size() == (is_first ? 1 : 0));
+    CHECK(loaded.defaults.dispatcher == casty::dispatcher::shared);
+  }
 }
 
 TEST_CASE("releases/stored_data: the checksums of fe771399 reveal a changed event") {
@@ -293,14 +306,20 @@ TEST_CASE("releases/stored_data: the schema lock of fe771399 fits, and its names
   CHECK(worst_verdict(swapped) == wire::compatibility::broken);
 }
 
-TEST_CASE("releases/stored_data: the schema lock of b2a3626a fits, and its traits count") {
+TEST_CASE("releases/stored_data: the schema locks since b2a3626a fit, and their traits count") {
   namespace wire = casty::wire;
-  const std::string lock =
-      support::folder::text_of(support::source_path("tests/releases/b2a3626a/schema.lock"));
-  const std::string with_multiset = replaced(lock, "@3 unique", "@3 multi");
+  auto files = releases::stored_files("schema.lock");
+  std::erase_if(files,
+                [](const auto& each) { return each.parent_path().filename() == "fe771399"; });
+  CHECK(files.size() >= 2);
+  for (const std::filesystem::path& path : files) {
+    INFO(path.string());
+    const std::string lock = support::folder::text_of(path);
+    const std::string with_multiset = replaced(lock, "@3 unique", "@3 multi");
 
-  CHECK(worst_verdict(lock) == wire::compatibility::same);
-  CHECK(worst_verdict(with_multiset) == wire::compatibility::broken);
+    CHECK(worst_verdict(lock) == wire::compatibility::same);
+    CHECK(worst_verdict(with_multiset) == wire::compatibility::broken);
+  }
 }
 
 TEST_CASE("releases/stored_data: records of exactly_once requests are read and written again") {
@@ -351,11 +370,12 @@ TEST_CASE("releases/stored_data: a node continues its cluster, and starts rememb
   for_each_journal("node", [](const std::string& place, const std::filesystem::path& original) {
     const support::folder folder;
     std::filesystem::copy(original.parent_path() / "data_dir", folder.file("data_dir"));
+    const bool has_edition = original.parent_path().parent_path().filename() == "edition";
     started_entities started;
 
     casty::clustered_actor_system node(bank::stored_node_options(folder.file("data_dir")));
     const auto accounts = bank::spawn_stored_accounts(
-        node, place, [&started](const std::string& id) { started.add(id); });
+        node, place, has_edition, [&started](const std::string& id) { started.add(id); });
     const auto once = [&](const std::string& id) { return accounts[id].exactly_once(timeout); };
 
     CHECK(node.members().at(0).id > 1);  // a new cluster would begin with 1

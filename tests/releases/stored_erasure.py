@@ -9,31 +9,22 @@ import sys
 import unittest
 
 from interrupted_erasure import ErasureTest
-from release_build import HERE
-from stored_files import pack, unpack
+from stored_files import pack, stored, unpack
 
 EVENTS = 50_000
 
 
-def record(tool, program, path):
+def record(test, keys, path):
     """For record.py: stores the file of a killed node, with its write-ahead log."""
-    class Recording(ErasureTest):
-        def runTest(self):
-            diaries = self.diaries(1, "versioned")
-            diaries.start().kill_during_erasure(EVENTS)
-            pack(diaries.folders[0], "bank.db*", path)
-            self.check_unfinished(diaries, EVENTS)
-
-    Recording.tool, Recording.program = tool, program
-    if not unittest.TextTestRunner().run(Recording()).wasSuccessful():
-        sys.exit("the erasure is not recorded")
+    diaries = test.diaries(1, "versioned", keys=keys)
+    diaries.start().kill_during_erasure(EVENTS)
+    pack(diaries.folders[0], "bank.db*", path)
+    test.check_unfinished(diaries, EVENTS)
 
 
 class StoredErasure(ErasureTest):
     def test_a_node_finishes_the_erasure_of_each_release(self):
-        stored = sorted(HERE.glob("*/erasure.tar.xz"))
-        self.assertTrue(stored)
-        for archive in stored:
+        for archive in stored("erasure.tar.xz"):
             diaries = self.diaries(1, "versioned")
             unpack(archive, diaries.folders[0])
             self.check_unfinished(diaries, EVENTS)

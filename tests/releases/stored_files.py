@@ -1,9 +1,22 @@
-"""Archives and dumps of stored data."""
+"""Finds, archives and dumps stored data."""
 
 import io
 import tarfile
 
-from release_build import run
+from release_build import HERE, run
+
+RELEASES_MIN = 7
+
+
+def stored(name):
+    """The files or folders with this name that any release has stored. There is at least one."""
+    releases = sorted(each.parent for each in HERE.glob("*/journal.sqlite"))
+    if len(releases) < RELEASES_MIN:
+        raise AssertionError(f"{HERE} has the data of only {len(releases)} releases")
+    found = [path for each in releases for path in sorted(each.rglob(name))]
+    if not found:
+        raise AssertionError(f"no release has stored {name}")
+    return found
 
 
 def pack(folder, pattern, path):

@@ -33,13 +33,17 @@ inline constexpr const char* stored_address = "127.7.0.1:25520";
           .log = casty::log_level::error};
 }
 
-/// @param place    See `open_journal`. With SQLite, the shard is pinned.
-/// @param started  Called with the id of each entity that starts.
+/// @param place               See `open_journal`. With SQLite, the shard is pinned.
+/// @param has_journal_option  Sets `sharding_options::journal`, which the edition requires.
+/// @param started             Called with the id of each entity that starts.
 [[nodiscard]] inline casty::sharded_ref<Account> spawn_stored_accounts(
-    casty::clustered_actor_system& node, const std::string& place,
+    casty::clustered_actor_system& node, const std::string& place, bool has_journal_option,
     const std::function<void(const std::string&)>& started) {
   const casty::journal journal = open_journal(place);
   casty::sharding_options options{.num_shards = 1, .remember_in = journal};
+  if (has_journal_option) {
+    options.journal = journal;
+  }
   if (!place.starts_with("host=")) {
     options.pinned_to = {stored_address};
   }

@@ -1,7 +1,7 @@
-// A node with one type of entities. With release 0.4, it has the form `event_sourced`; otherwise it
-// is hosted. Each line of its input is an id, to which it adds 1.
+// A node with one type of entities, which is hosted or has the form `event_sourced`. Each line of
+// its input is `add ID`, which adds 1 and prints the sum, or `echoes ID`.
 //
-// usage: switching_node HOST PORT FOLDER STORAGE
+// usage: switching_node hosted|event_sourced HOST PORT FOLDER STORAGE
 #include <chrono>
 #include <cstdint>
 #include <exception>
@@ -48,14 +48,7 @@ void send_echoes(auto& ctx, const std::string& id, const Counts& counts) {
   ctx.outbox().template tell<Echo>(counters[id]);
 }
 
-#if __has_include("casty/persistence/entity.hpp")
-
-void choose_storage(casty::cluster_options& options, const std::string& storage) {
-  options.storage = storage;
-}
-
-casty::sharded_ref<Counter> open_counters(casty::clustered_actor_system& node,
-                                          const std::string& /*storage*/) {
+casty::sharded_ref<Counter> host_counters(casty::clustered_actor_system& node) {
   using context = casty::entity_context<Counter, Counted>;
   const auto add = [](context& ctx, const Counts& counts, const Add& /*m*/) {
     send_echoes(ctx, ctx.id(), counts);
@@ -68,12 +61,6 @@ casty::sharded_ref<Counter> open_counters(casty::clustered_actor_system& node,
   return node.host(counters,
                    behaviors::entity(Counts{}, casty::on_event<Counted>(counted), commands),
                    {.name_prefix = "counter/", .num_shards = num_shards});
-}
-
-#else
-
-void choose_storage(casty::cluster_options& options, const std::string& /*storage*/) {
-  options.waits_for_started = true;
 }
 
 casty::behavior<Counter> counter(const std::string& id, const casty::journal& journal) {
@@ -95,8 +82,8 @@ casty::behavior<Counter> counter(const std::string& id, const casty::journal& jo
           add, [](Echo /*m*/) { return behaviors::persisted(Counted{true}); }, get_echoes)});
 }
 
-casty::sharded_ref<Counter> open_counters(casty::clustered_actor_system& node,
-                                          const std::string& storage) {
+casty::sharded_ref<Counter> spawn_counters(casty::clustered_actor_system& node,
+                                           const std::string& storage) {
   const bool is_shared = storage.starts_with("postgresql:");
   const casty::journal journal = is_shared             ? casty::postgres_journal(storage)
                                  : storage == "memory" ? casty::in_memory_journal()
@@ -108,17 +95,20 @@ casty::sharded_ref<Counter> open_counters(casty::clustered_actor_system& node,
                     counters);
 }
 
-#endif
-
-void serve(const std::string& host, const std::string& port, const std::string& folder,
-           const std::string& storage) {
+void serve(bool is_hosted, const std::string& host, const std::string& port,
+           const std::string& folder, const std::string& storage) {
   casty::cluster_options options{.host = host,
                                  .port = static_cast<std::uint16_t>(std::stoi(port)),
                                  .seed_nodes = {host + ":25520", host + ":25521", host + ":25522"},
                                  .data_dir = folder};
-  choose_storage(options, storage);
+  if (is_hosted) {
+    options.storage = storage;
+  } else {
+    options.waits_for_started = true;
+  }
   casty::clustered_actor_system node(options);
-  const casty::sharded_ref<Counter> shards = open_counters(node, storage);
+  const casty::sharded_ref<Counter> shards =
+      is_hosted ? host_counters(node) : spawn_counters(node, storage);
   node.started();
   for (std::string verb, id; std::cin >> verb >> id;) {
     const auto entity = shards[id].exactly_once();
@@ -130,10 +120,10 @@ void serve(const std::string& host, const std::string& port, const std::string& 
 }  // namespace switching
 
 int main(int count, char** words) try {
-  if (count == 5) {
-    switching::serve(words[1], words[2], words[3], words[4]);
+  if (count == 6) {
+    switching::serve(std::string(words[1]) == "hosted", words[2], words[3], words[4], words[5]);
   }
-  return count == 5 ? 0 : 2;
+  return count == 6 ? 0 : 2;
 } catch (const std::exception& failed) {
   std::cerr << failed.what() << '\n';
   return 1;

@@ -1,5 +1,5 @@
 /// @file
-/// The types of a hosted entity of release 0.5. Stored journals and a schema lock contain their
+/// The types of a hosted entity. Stored journals and a schema lock contain their
 /// names and fields, so these never change.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Writes the journal that stored_data.cpp opens: write_journal PLACE. Compiles with every release.
+// Writes the journal that stored_data.cpp opens: write_journal PLACE.
 #include <cstdio>
 #include <exception>
 #include <string>
@@ -9,7 +9,11 @@ namespace {
 
 void write(const std::string& place) {
   const casty::journal journal = bank::open_journal(place);
+#ifdef CASTY_EDITION
+  casty::actor_system system({.workers = 1, .edition = CASTY_EDITION});
+#else
   casty::actor_system system({.workers = 1});
+#endif
   const auto alice = system.spawn(bank::account("alice", journal));
   const auto bob = system.spawn(bank::account("bob", journal));
   for (int number = 1; number <= 11; ++number) {

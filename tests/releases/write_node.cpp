@@ -1,5 +1,5 @@
 // Writes the `data_dir` and the journal of the node that stored_data.cpp continues:
-// write_node DATA_DIR PLACE. Compiles with every release that has a cluster.
+// write_node DATA_DIR PLACE.
 #include <cstdio>
 #include <exception>
 #include <string>
@@ -9,8 +9,17 @@
 namespace {
 
 void write(const std::string& data_dir, const std::string& place) {
-  casty::clustered_actor_system node(bank::stored_node_options(data_dir));
-  const auto accounts = bank::spawn_stored_accounts(node, place, [](const std::string&) {});
+#ifdef CASTY_EDITION
+  casty::cluster_options options = bank::stored_node_options(data_dir);
+  options.edition = CASTY_EDITION;
+  constexpr bool has_journal_option = true;
+#else
+  const casty::cluster_options options = bank::stored_node_options(data_dir);
+  constexpr bool has_journal_option = false;
+#endif
+  casty::clustered_actor_system node(options);
+  const auto accounts =
+      bank::spawn_stored_accounts(node, place, has_journal_option, [](const std::string&) {});
   const auto deposit = [&](const std::string& id, int number) {
     const std::string note = id.front() + std::to_string(number);
     node.ask<bank::Deposit>(accounts[id].exactly_once(), number, note).get();

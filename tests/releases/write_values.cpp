@@ -1,4 +1,4 @@
-// Writes the journal that stored_values.cpp opens: write_values FILE. Compiles with every release.
+// Writes the journal that stored_values.cpp opens: write_values FILE.
 #include <cstdio>
 #include <exception>
 
