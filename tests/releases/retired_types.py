@@ -214,6 +214,12 @@ class Retirement(RetirementTest):
     def test_the_script_keeps_the_entities_of_a_renamed_type(self):
         server = self.postgres()
         shop = Shop(self, server.uri).start().fill()
+        shop.stop()
+        # The claims in a journal of 0.5 have no snapshots, and so no recorded prefixes.
+        server.rows(
+            """DELETE FROM casty.snapshots USING casty.entities
+                 WHERE id = entity AND name LIKE 'casty.claims/%'"""
+        )
         shop.restart(["vouchers"])
         self.assertEqual(shop.texts("vouchers"), [SECRET] * 8)
 
