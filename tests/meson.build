@@ -743,7 +743,8 @@ foreach name, listed : {
   }
 endforeach
 suite_support = {
-  'clients': support['clients'], 'ddata': support['data'], 'messages': support['messages'],
+  'clients': support['clients'], 'ddata': support['data'],
+  'messages': [support['messages'], support['entities']],
   'workload': support['workload'], 'backlogs': support['backlogs'],
   'entities': support['entities'],
 }

@@ -168,6 +168,7 @@ TEST_CASE("cluster/system: the first failure from a node has its code and its te
   const cluster_world world(1);
   const auto table = introduced(world, behaviors::receive<GetNumber>([](const GetNumber& m) {
                                   m.reply_to.fail(errc::bad_argument, "row 9 does not exist");
+                                  return behaviors::same;
                                 }));
 
   try {
@@ -186,6 +187,7 @@ TEST_CASE("cluster/system: the first message to a node continues a trace, also a
     const auto table = introduced(world, behaviors::receive<GetNumber>([&](const GetNumber& m) {
                                     received = casty::current_traceparent();
                                     m.reply_to.tell(1);
+                                    return behaviors::same;
                                   }));
     const std::string trace = "00-0102030405060708090a0b0c0d0e0f10-";
     const casty::trace_scope scope(trace + "1112131415161718-" + flags,

@@ -1,5 +1,6 @@
 #include "remote/failure_notice.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -59,6 +60,22 @@ TEST_CASE("remote/failure_notice: a failure with only a code is a no_reply") {
 
   CHECK(remote::kind_of(bytes.view()) == remote::opcode::no_reply);
   CHECK(bytes.size() == 18);
+}
+
+TEST_CASE("remote/failure_notice: an explained failure has the bytes that release 0.7 reads") {
+  const casty::wire::byte_buffer bytes =
+      remote::failure_notice(1, 2, {errc::full, "keys", {failure_cause::key_limit, true, 258}});
+  std::vector<unsigned> numbers;
+  for (const std::byte each : bytes.view()) {
+    numbers.push_back(std::to_integer<unsigned>(each));
+  }
+
+  CHECK(numbers == std::vector<unsigned>{15,                               // opcode::failed
+                                         1,  0,   0,   0,   0,   0, 0, 0,  // the incarnation
+                                         19,                               // errc::full
+                                         2,  0,   0,   0,   0,   0, 0, 0,  // the ask
+                                         4,  'k', 'e', 'y', 's',           // the reason
+                                         2,  1,   2,   1,   0,   0});      // the facts
 }
 
 // Release 0.7 sends these codes in an `opcode::no_reply`.
