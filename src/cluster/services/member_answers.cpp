@@ -248,7 +248,10 @@ std::optional<awaited_node> member_answers::wait_for_file(const known_member& as
 std::vector<awaited_node> member_answers::awaited(const question& asked) const {
   std::vector<awaited_node> nodes;
   for (const auto& [id, known] : members_) {
-    if (known.seen.id == 0 || !roles_can_host(known.seen.node.roles, asked.role)) {
+    // A member without the role has no data, but it may have the setting `awaits_import`.
+    const bool may_await_import = !known.has_records && !has_begun(*host_.state(), asked.type);
+    if (known.seen.id == 0 ||
+        !(roles_can_host(known.seen.node.roles, asked.role) || may_await_import)) {
       continue;
     }
     if (std::optional<awaited_node> node = wait_for(known, asked)) {

@@ -134,7 +134,7 @@ class surveyor {
     if (retries_.empty()) {
       ctx_.timers().once("retries", retries_due{}, part.retries.next_pause());
     }
-    part.cannot_start |= !replies && replies.error() == errc::start_failed;
+    part.cannot_start |= replies.error() == errc::start_failed;
     retries_.push_back(std::move(part));
   }
 

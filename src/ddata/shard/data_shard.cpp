@@ -379,7 +379,8 @@ class data_shard {
     } else if (request.kind == request_kind::batch) {
       apply(session, request);
     } else {
-      request.reply_to.tell({code_of(errc::unknown_type), "the owner runs an older casty"});
+      request.reply_to.tell(
+          {code_of(errc::unknown_type), "the owner does not know this request; update all nodes"});
     }
   }
 

@@ -74,6 +74,20 @@ TEST_CASE("cluster/services/member_answers: after a member's first record, no st
   CHECK(founder.answers.awaited({.type = "accounts"}).empty());
 }
 
+TEST_CASE("cluster/services/member_answers: a new type awaits the records of other roles, too") {
+  const support::copied_state cluster(2);
+  answering_member founder(cluster, 1);
+  founder.answers.update();
+  const member_answers::question asked{.type = "accounts", .role = "bank", .is_durable = true};
+  const auto waiting = founder.answers.awaited(asked);
+  REQUIRE(waiting.size() == 1);
+  CHECK(waiting[0].address == "node2:1");
+
+  founder.hears(2, "");
+
+  CHECK(founder.answers.awaited(asked).empty());
+}
+
 TEST_CASE(
     "cluster/services/member_answers: started is no answer while a file opens or has failed") {
   using enum casty::detail::file_activity;
