@@ -18,12 +18,13 @@ COMMANDS = pathlib.Path(sys.argv[1])
 COMPILER = [each for each in sys.argv[2:] if pathlib.Path(each).name != "ccache"]
 STRICT = ["-Wall", "-Wextra", "-Wpedantic", "-Werror"]
 PROGRAM = """
+#include <string>
 #include <casty/core/ref.hpp>
-struct Small { short number; };
-void send(casty::actor_ref<Small> ref, NUMBER number) { ref.tell<Small>(number); }
+struct Say { TEXT text; };
+void say(casty::actor_ref<Say> ref, int number) { ref.tell<Say>(std::to_string(number)); }
 """
-CORRECT = PROGRAM.replace("NUMBER", "short")
-NARROWING = PROGRAM.replace("NUMBER", "long")
+CORRECT = PROGRAM.replace("TEXT", "std::string")
+DANGLING = PROGRAM.replace("TEXT", "std::string_view")
 
 
 def include_flags():
@@ -47,11 +48,11 @@ class InOneStep(unittest.TestCase):
         return compile_with(*flags, *include_flags(), "-fsyntax-only", self.source_of(program))
 
     def test_a_mistake_gives_one_warning_that_names_the_message_and_the_line(self):
-        status, output = self.compile(NARROWING)
+        status, output = self.compile(DANGLING)
 
         self.assertEqual((status, output.count(": warning: ")), (0, 1), output)
-        self.assertRegex(output, "warning: .*Small.*the number may not fit")
-        self.assertIn("program.cpp:4:", output)
+        self.assertRegex(output, "warning: .*Say.*refers to a temporary")
+        self.assertIn("program.cpp:5:", output)
 
     def test_a_correct_program_passes_strict_flags(self):
         self.assertEqual(self.compile(CORRECT, *STRICT), (0, ""))

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <filesystem>
 #include <fstream>
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -36,11 +37,13 @@ inline void check_bytes(const std::string& name, casty::byte_view actual,
 }
 
 /// A stored snapshot of the cluster state may lack its last fields, if they are empty. Its first
-/// byte counts the fields, and an empty field is one zero.
+/// byte counts the fields.
 inline void check_snapshot(const std::string& name, casty::byte_view actual, std::string stored) {
+  const std::map<char, std::string> empty_fields = {{13, std::string(1, '\0')},  // copies
+                                                    {14, std::string(1, '\0')},  // required_level
+                                                    {15, '\2' + std::string(9, '\0')}};  // clients
   while (static_cast<std::byte>(stored.front()) < actual.front()) {
-    ++stored.front();
-    stored += '\0';
+    stored += empty_fields.at(++stored.front());
   }
   check_bytes(name, actual, stored);
 }

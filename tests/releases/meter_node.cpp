@@ -11,18 +11,18 @@
 //   sum ID                   prints the sum of the readings
 //   count AMOUNT             adds to a distributed counter; prints its value
 //   local FILE               measures in a SQLite journal without replicas; prints the sum
-//   slow                     each applied event takes 10 ms from now on
+//   slow                     each applied event needs a long computation from now on
 //   applied                  prints the ids whose events were applied since the last `applied`
 #include <atomic>
-#include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <exception>
+#include <functional>
 #include <iostream>
 #include <mutex>
 #include <sstream>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -167,7 +167,7 @@ class program {
 
   void note_applied(const std::string& id) {
     if (is_slow_) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+      (void)std::hash<std::string>()(std::string(slow_bytes, 'x'));
     }
     const std::lock_guard lock(mutex_);
     if (applied_.empty() || applied_.back() != id) {
@@ -184,6 +184,7 @@ class program {
     return line;
   }
 
+  static constexpr std::size_t slow_bytes = std::size_t{16} << 20U;
   std::atomic<bool> is_slow_ = false;
   std::mutex mutex_;
   std::vector<std::string> applied_;
