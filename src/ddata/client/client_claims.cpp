@@ -219,7 +219,7 @@ void client_claims::receive_notice(const record& notice, duration now) {
 // A notice may come before the reply `queued`. A grant also counts in the step `closing`, because
 // the shard keeps a granted claim at the end of its wait.
 void client_claims::decide(claim_ref claim, const record& reply, duration now) {
-  open_claim& decided = claim->second;
+  const open_claim& decided = claim->second;
   const data_call call = decided.request.call;
   const auto code = static_cast<reply_code>(reply.code);
   const bool is_notice = reply.mark != 0;
