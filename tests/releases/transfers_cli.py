@@ -78,7 +78,7 @@ class Transfers(ServiceTest):
         self.assert_refused(source, "exists", "export", path)
         self.assert_refused(source, "No such file", "export", "missing/archive")
         self.assert_refused(source, "awaits_import", "import", path)
-        source.casty("cluster", "export", "a" * 5000, status=2)
+        source.casty("cluster", "export", "a" * 70_000, status=2)
         source.ask("deposit 0 later")
         model.tokens = {each: int(source.ask(f"{each} add later")[1]) for each in source.data}
         source.kill()

@@ -43,8 +43,9 @@ void audit::start(simulation::node& node, const casty::entity_options& options) 
   casty::clustered_actor_system& system = node.system();
   if (!node.is_client()) {
     world_.options = {.at_once = 2, .timeout = 10s};
-    world_.on_order = [this](const Order& order) {
+    world_.on_order = [this, &system](const Order& order) {
       requests_.at(order.id).handled_at = now ? now() : duration();
+      requests_.at(order.id).handled_by = &system;
       world_.actions[order.id] = 0;
     };
     world_.on_outcome = [this](std::int64_t id) { requests_.at(id).has_outcome = true; };
@@ -69,7 +70,12 @@ void audit::attempt(casty::actor_system& system, const Work& call, const std::st
   sent.keys.insert(key);
   if (now) {
     const duration age = now() - sent.handled_at;
-    expect(world_.actions[call.id] != 0 || age > 1900ms, "no attempt precedes its commit", call.id);
+    // An owner may fail between the commit and its action. The next one waits for 2 s, unless the
+    // time limit is near. `check_order` shows that such a call is stored.
+    const bool is_near_limit =
+        sent.order.limit_ms != 0 && age + 4s >= duration::milliseconds(sent.order.limit_ms);
+    const bool is_inherited = age > 1900ms || (sent.handled_by != &system && is_near_limit);
+    expect(world_.actions[call.id] != 0 || is_inherited, "no attempt precedes its commit", call.id);
     expect(sent.order.limit_ms == 0 || age <= duration::milliseconds(sent.order.limit_ms + 100),
            "no attempt begins after the time limit", call.id);
   }

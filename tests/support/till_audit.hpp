@@ -47,6 +47,7 @@ class audit {
     bool has_key = false;
     std::optional<Verdict> reply = {};
     duration handled_at = {};
+    const casty::actor_system* handled_by = nullptr;
     std::set<std::string> keys = {};  // of the attempts of its call
     bool has_outcome = false;
   };
