@@ -809,6 +809,7 @@ first_programs = [
   'meta', 'core', 'config', 'wire', 'runtime', 'journal', 'persistence', 'testkit', 'entities',
   'structures',
 ]
+fixed_seed = {'RC_PARAMS': 'seed=1'}  # RapidCheck would draw a new one in each run
 foreach name, listed : unit_tests
   suite = name == 'structures' ? 'ddata' : name
   sources = []
@@ -865,7 +866,7 @@ foreach name, listed : unit_tests
   test(
     name,
     program,
-    env: has_more_seeds ? {'CASTY_QUICK_SEEDS': 'yes'} : {},
+    env: fixed_seed + (has_more_seeds ? {'CASTY_QUICK_SEEDS': 'yes'} : {}),
     suite: name in first_programs ? [suite, 'first'] : suite,
     priority: is_simulation or suite == 'postgres' ? 1 : 0,  # the longest tests start first
     timeout: is_simulation or suite == 'postgres' ? 600 : 300,
