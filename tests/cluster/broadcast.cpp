@@ -90,6 +90,25 @@ TEST_CASE("cluster/broadcast: `tell` reaches all members, in order") {
   });
 }
 
+TEST_CASE("cluster/broadcast: `tell` reaches the members whose actors are not known yet") {
+  const auto no_program = [](simulation::node& /*node*/, State& /*state*/) {};
+  on_formed_clusters<State>(3, no_program, [](simulation::cluster& c, State& state) {
+    for (unsigned node = 0; node < 3; ++node) {
+      spawn(c[node], state);
+    }
+
+    state.everywhere.at(0).tell(Note{1});
+    state.everywhere.at(0).tell(Note{2});
+    c.run_for(duration::seconds(4));
+    state.everywhere.at(0).tell(Note{3});
+    c.run_for(duration::seconds(10));
+
+    for (unsigned node = 0; node < 3; ++node) {
+      CHECK(state.notes[node] == std::vector<std::uint64_t>{1, 2, 3});
+    }
+  });
+}
+
 TEST_CASE("cluster/broadcast: at the timeout, an ask names the members that have not replied") {
   on_formed_clusters<State>(4, spawn, [](simulation::cluster& c, State& state) {
     const duration begin = c.now();
