@@ -23,6 +23,7 @@ compile_fail_programs = [
   'core/behaviors_auto_context_foreign.cpp',
   'core/behaviors_overloaded_handler.cpp',
   'core/behaviors_copied_state.cpp',
+  'core/behaviors_state_or_reply.cpp',
   'core/behaviors_foreign_handler.cpp',
   'core/behaviors_ignored_and_handled.cpp',
   'core/behaviors_ignored_foreign.cpp',

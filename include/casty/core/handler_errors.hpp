@@ -126,6 +126,17 @@ struct handler_takes_another_state_than : detail::diagnostic {
 };
 
 // diagnostic
+/// Diagnostic for the handler of a request that returns a value of the state's type, which also
+/// fits the reply.
+template <class Message, class State>
+struct handler_result_may_be_state_or_reply : detail::diagnostic {
+  static_assert(detail::is_free_of<handler_result_may_be_state_or_reply>,
+                "casty::behaviors::with_state: the result could be the next state or the reply; "
+                "take State& to change the state, reply with reply_to.tell, and return "
+                "behaviors::same");
+};
+
+// diagnostic
 /// Diagnostic for a handler that takes the state by value, and returns neither the next state nor a
 /// behavior. Its changes would be lost.
 template <class Message, class State>

@@ -49,6 +49,7 @@ enum class defect : std::uint8_t {
   arguments,
   result,
   copies_state,
+  ambiguous_result,
   rest_arguments,
   rest_result,
   each_arguments,
@@ -141,6 +142,11 @@ template <class Type, class Result, class Protocol, class State>
 concept copies_state = __is_same(Type, State) && rules<State>::changes_in_place &&
                        (__is_same(Result, outcome) || !is_result<Result, Protocol, State>);
 
+// True for a result that could be the next state as well as the reply.
+template <class Result, class Parameter, class State>
+concept is_state_or_reply = __is_same(Result, State) && rules<State>::changes_in_place &&
+                            is_reply_for<Result, std::remove_cvref_t<Parameter>>;
+
 template <class Parameter, class Result, bool Context, bool State, defect Defect>
 struct shape {
   using first = void;  // the first of several parameters
@@ -153,7 +159,7 @@ struct shape {
   static constexpr defect flaw = Defect;
 };
 
-template <class Parameter, bool IsMutable, bool ArgumentsFit, bool ResultFits,
+template <class Parameter, bool IsMutable, bool ArgumentsFit, bool ResultFits, bool IsAmbiguous,
           bool CopiesState = false>
 inline constexpr defect defect_of =
     !ArgumentsFit ? defect::arguments
@@ -161,6 +167,7 @@ inline constexpr defect defect_of =
     : std::is_lvalue_reference_v<Parameter> && !std::is_const_v<std::remove_reference_t<Parameter>>
         ? defect::by_reference
     : !ResultFits ? defect::result
+    : IsAmbiguous ? defect::ambiguous_result
     : CopiesState ? defect::copies_state
                   : defect::none;
 
@@ -171,7 +178,8 @@ template <class Protocol, class State, class Signature, class Message>
 struct shape_from<Protocol, State, Signature, meta::type_list<Message>>
     : shape<Message, typename Signature::result, false, false,
             defect_of<Message, Signature::is_mutable, true,
-                      is_result_for<typename Signature::result, Message, Protocol, State>>> {};
+                      is_result_for<typename Signature::result, Message, Protocol, State>,
+                      is_state_or_reply<typename Signature::result, Message, State>>> {};
 
 template <class Protocol, class State, class Signature, class First, class Message>
 struct shape_from<Protocol, State, Signature, meta::type_list<First, Message>>
@@ -180,6 +188,7 @@ struct shape_from<Protocol, State, Signature, meta::type_list<First, Message>>
             defect_of<Message, Signature::is_mutable,
                       is_context<First, Protocol, State> || is_state<First, State>,
                       is_result_for<typename Signature::result, Message, Protocol, State>,
+                      is_state_or_reply<typename Signature::result, Message, State>,
                       copies_state<First, typename Signature::result, Protocol, State>>> {
   using first = First;
   using state_parameter = First;
@@ -191,6 +200,7 @@ struct shape_from<Protocol, State, Signature, meta::type_list<First, Second, Mes
             defect_of<Message, Signature::is_mutable,
                       is_context<First, Protocol, State> && is_state<Second, State>,
                       is_result_for<typename Signature::result, Message, Protocol, State>,
+                      is_state_or_reply<typename Signature::result, Message, State>,
                       copies_state<Second, typename Signature::result, Protocol, State>>> {
   using first = First;
   using state_parameter = Second;

@@ -16,23 +16,6 @@ namespace entity_handlers_ordinary_test {
 
 namespace behaviors = casty::behaviors;
 
-struct Add {
-  int amount;
-  casty::reply_to<int> reply_to;
-};
-
-TEST_CASE(
-    "persistence/detail/entity_handlers: a handler replies, and returns the same as its state") {
-  casty::testkit::test_system system;
-  const auto counter = system.spawn(behaviors::with_state<Add>(0, [](int total, const Add& m) {
-    m.reply_to.tell(total + m.amount);
-    return total + m.amount;
-  }));
-
-  CHECK(system.ask<Add>(counter, 2).get() == 2);
-  CHECK(system.ask<Add>(counter, 3).get() == 5);
-}
-
 struct Named {
   std::string name;
 };

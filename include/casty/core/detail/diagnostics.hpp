@@ -57,6 +57,8 @@ consteval auto flaw_of() {
     return complaint<handler_has_mutable_captures_use_with_state, message>{};
   } else if constexpr (Shape::flaw == defect::by_reference) {
     return complaint<handler_takes_message_by_mutable_reference, message>{};
+  } else if constexpr (Shape::flaw == defect::ambiguous_result) {
+    return complaint<handler_result_may_be_state_or_reply, message, State>{};
   } else if constexpr (Shape::flaw == defect::copies_state) {
     return complaint<handler_changes_only_a_copy_of_the_state, message, State>{};
   } else if constexpr (Shape::flaw == defect::rest_arguments) {
