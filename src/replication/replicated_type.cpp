@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "casty/cluster/system.hpp"
+#include "core/reject_if.hpp"
 #include "persistence/admission.hpp"
 #include "replication/replicator.hpp"
 #include "runtime/system/own_actors.hpp"
@@ -117,15 +118,10 @@ bool replicated_type::replicates_descendant(const journal& own) const {
   if (journal_access::streams_of(own) == nullptr) {
     return false;
   }
-  if (!is_journal_of_type(own)) {
-    if (!has_noted_local_descendant_.exchange(true)) {
-      log_.warning(
-          "a descendant of a replicated entity has a journal that other nodes cannot read; pass it "
-          "sharding_options::journal",
-          {{"type", type_.name}});
-    }
-    return false;
-  }
+  reject_if(!is_journal_of_type(own),
+            "a descendant of an entity of '" + type_.name +
+                "' has a journal that other nodes cannot read, so it would lose its state in a "
+                "move; pass it sharding_options::journal");
   return true;
 }
 

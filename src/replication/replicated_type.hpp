@@ -66,6 +66,8 @@ class replicated_type {
   /// @throws  `casty::error` with bad_argument if the journal would keep the events on this node.
   [[nodiscard]] bool replaces(const journal& own) const;
   /// Whether the stream can replace the journal of a descendant of an entity.
+  ///
+  /// @throws  Like `replaces`.
   [[nodiscard]] bool replicates_descendant(const journal& own) const;
   /// Like `shard_directory::release`, after the open writes of the shard.
   void release(std::uint32_t shard, std::uint64_t epoch, std::uint64_t to) const;
@@ -83,7 +85,6 @@ class replicated_type {
   std::shared_ptr<ready_epochs> ready_;
   detail::actor_handle replicator_;
   mutable std::atomic<bool> has_noted_direct_use_ = false;
-  mutable std::atomic<bool> has_noted_local_descendant_ = false;
 };
 
 }  // namespace casty::replication

@@ -149,12 +149,14 @@ TEST_CASE("replication/replicated_type: a descendant keeps its local events, and
     restart(c, 0);
 
     CHECK(spawn_tallies(c[0], 1)("a") == 1);
-    restart(c, 0);
-    const auto count = spawn_tallies(c[0], 1, "other.db");
-    CHECK(count("a") + count("b") == 0);
   });
   CHECK(log.count("stay on this node") == 1);
-  CHECK(log.count("a journal that other nodes cannot read") == 1);
+}
+
+TEST_CASE("replication/replicated_type: a descendant with another local journal cannot start") {
+  support::recorded_log log;
+  run(1, log, [](simulation::cluster& c) { CHECK(spawn_tallies(c[0], 1, "other.db")("a") == -1); });
+  CHECK(log.has_in_field("a journal that other nodes cannot read"));
 }
 
 TEST_CASE("replication/replicated_type: local events of a descendant hide no replicated ones") {
