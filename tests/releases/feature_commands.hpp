@@ -136,7 +136,9 @@ class feature_commands {
         const std::lock_guard lock(seen->mutex);
         seen->text += place.entity == "planners/log" ? e.text + ' ' : "";
       };
-      return casty::shard_projection{.on_event = casty::on_positioned_event<Note>(add)};
+      // The results end with the process, so `on_reset` has no work. An import requires it.
+      return casty::shard_projection{.on_event = casty::on_positioned_event<Note>(add),
+                                     .on_reset = [] {}};
     });
   }
 

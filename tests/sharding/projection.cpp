@@ -338,6 +338,18 @@ TEST_CASE("sharding/projection: an own offset without on_reset fails after an im
                       });
 }
 
+TEST_CASE("sharding/projection: without on_reset, it fails after a restore that has lost events") {
+  ProjectedArchive archive(support::in_database, false);
+  archive.models.has_on_reset = false;
+
+  archive.import_into(support::in_database, true,
+                      [&](simulation::cluster& c, projected_bank& bank) {
+                        c.run_for(10s);
+                        CHECK(archive.log.has_in_field("give it an on_reset"));
+                        CHECK(bank.models.handled == archive.models.handled);
+                      });
+}
+
 TEST_CASE("sharding/projection: the offset passes the events of other types") {
   with_projections(support::in_database, [](simulation::cluster& c, projected_bank& bank) {
     const support::folder files;

@@ -119,7 +119,7 @@ class deleting_bank {
   /// Each node calls it at its start, unless it is empty.
   projecting project = [this](const casty::sharded_ref<Account>& type) {
     type.project("rows", [this](std::uint32_t /*part*/) {
-      return casty::shard_projection{.on_event = table.handlers()};
+      return casty::shard_projection{.on_event = table.handlers(), .on_reset = [] {}};
     });
   };
 

@@ -28,7 +28,8 @@ struct shard_projection {
   /// when it returns.
   projection_function<void(std::uint64_t position)> on_page = {};
   /// Deletes the results of this part, and sets its `offset` to 0. Called before the projection
-  /// begins at the first event: when it is new, and after an import or a loss of events.
+  /// begins at the first event: when it is new, and after an import or a loss of events. Without
+  /// it, the projection fails in the last two cases.
   projection_function<void()> on_reset = {};
   /// The longest delay of events that other nodes write to a shared journal.
   duration every = duration::seconds(1);

@@ -89,14 +89,9 @@ task<bool> read_model::begin(detail::untyped_projection made, part_status status
   }
   const std::uint64_t position = co_await own_offset(made);
   reject_if(made.on_reset && position != 0, "on_reset must set the offset of the projection to 0");
-  reject_if(!made.on_reset && made.offset && (has_new_positions || position != 0),
+  reject_if(!made.on_reset && (has_new_positions || position != 0),
             "the projection must begin again, as after an import or a loss of events; give "
             "it an on_reset that deletes its results and its offset");
-  if (!made.on_reset && has_new_positions) {
-    log_.warning(
-        "a projection without on_reset begins at the first event, after an import or a loss",
-        {{"type", layout_->type}, {"projection", name()}});
-  }
   handled_ = {};
   handlers_ = std::move(made);
   co_return true;
