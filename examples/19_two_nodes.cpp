@@ -70,7 +70,7 @@ behavior<Challenger> challenger(actor_ref<Player> other) {
 
 casty::cluster_options options() {
   const char* secret = std::getenv("CASTY_SECRET");
-  return {.name = "ping-pong", .secret = secret == nullptr ? "" : secret, .edition = 2027};
+  return {.name = "ping-pong", .secret = secret == nullptr ? "" : secret};
 }
 
 int serve() {

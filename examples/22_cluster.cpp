@@ -43,8 +43,7 @@ casty::cluster_options options(const std::string& host, std::size_t node) {
           .seed_nodes = {host + ":25520", host + ":25521", host + ":25522"},
           .roles = {roles.at(node)},
           .required_quorum = 3,  // the constructor returns when three members are up
-          .log = casty::log_level::error,
-          .edition = 2027};
+          .log = casty::log_level::error};
 }
 // end of part
 

@@ -93,8 +93,7 @@ void run(const std::string& host, std::size_t number) {
        .port = static_cast<std::uint16_t>(25520 + number),
        .seed_nodes = {host + ":25520", host + ":25521", host + ":25522"},
        .required_quorum = 3,
-       .log = casty::log_level::error,
-       .edition = 2027});
+       .log = casty::log_level::error});
   const auto everywhere = node.spawn(behaviors::broadcasted(listener(number)), "listener");
   constexpr std::array<const char*, 3> words{"cat", "chat", "Katze"};
   if (number == 0) {

@@ -58,8 +58,7 @@ void run(const std::string& host, std::size_t number) {
        .port = static_cast<std::uint16_t>(25520 + number),
        .seed_nodes = {host + ":25520", host + ":25521", host + ":25522"},
        .required_quorum = 3,
-       .log = casty::log_level::error,
-       .edition = 2027});
+       .log = casty::log_level::error});
   const casty::sharded_ref<Account> accounts = open_accounts(node);
   node.barrier("all deposits are done", 3).get();
   if (number == 0) {

@@ -118,8 +118,7 @@ casty::cluster_options options(pid_t run, std::size_t node) {
           .seed_nodes = {host + ":25520", host + ":25521", host + ":25522"},
           .roles = {node == 0 ? "office" : "worker"},
           .required_quorum = 4,
-          .log = casty::log_level::off,
-          .edition = 2027};
+          .log = casty::log_level::off};
 }
 
 void submit(pid_t run) {

@@ -25,8 +25,7 @@ casty::cluster_options options_of(std::uint16_t port, const std::string& databas
           .seed_nodes = {host + ":25520"},
           .required_quorum = 1,
           .log = casty::log_level::error,
-          .storage = database,
-          .edition = 2027};
+          .storage = database};
 }
 
 int main(int count, char** words) {

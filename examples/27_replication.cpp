@@ -34,8 +34,7 @@ casty::cluster_options options_of(pid_t run, std::size_t number) {
           .seed_nodes = {host + ":25520", host + ":25521", host + ":25522"},
           .required_quorum = 3,
           .log = casty::log_level::error,
-          .storage = "memory",
-          .edition = 2027};
+          .storage = "memory"};
 }
 
 // Node 0 makes the deposits, and kills `victim`.

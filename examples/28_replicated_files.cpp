@@ -78,8 +78,7 @@ casty::cluster_options options_of(const std::string& folder, int number) {
           .seed_nodes = {host + ":25520", host + ":25521", host + ":25522"},
           .workers = 1,
           .log = casty::log_level::error,
-          .storage = "sqlite:" + folder + "/node-" + std::to_string(number) + ".db",
-          .edition = 2027};
+          .storage = "sqlite:" + folder + "/node-" + std::to_string(number) + ".db"};
 }
 
 struct Node {

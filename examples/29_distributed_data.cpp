@@ -89,8 +89,7 @@ void print_all(const casty::distributed_map<std::string, int>& scores) {
 
 int main() {
   try {
-    casty::clustered_actor_system node(
-        {.name = "my-app", .log = casty::log_level::warning, .edition = 2027});
+    casty::clustered_actor_system node({.name = "my-app", .log = casty::log_level::warning});
     std::cout << std::boolalpha;
     use_collections(node);
     coordinate(node.distributed());

@@ -98,7 +98,7 @@ void keep_balances(casty::actor_system& system, const casty::journal& journal, T
 int main() {
   Table table;
   casty::clustered_actor_system node(
-      {.name = "bank", .log = casty::log_level::off, .storage = "memory", .edition = 2027});
+      {.name = "bank", .log = casty::log_level::off, .storage = "memory"});
   const auto hosted = node.host(accounts, account(), {.num_shards = 1});
   hosted["alice"].tell(Deposit{1000});
   (void)node.ask<Withdraw>(hosted["alice"], 300).get();

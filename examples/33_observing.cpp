@@ -11,7 +11,7 @@
 // part: an observer
 void run_bank(bool serves) {
   casty::clustered_actor_system system(
-      {.name = "bank", .log = casty::log_level::error, .storage = "memory", .edition = 2027});
+      {.name = "bank", .log = casty::log_level::error, .storage = "memory"});
   casty::observer observer(system, {.port = serves ? 9464 : 0});  // 0: any free port
   const casty::journal journal = system.storage();
   observer.add_condition("storage", [&observer, journal] { return observer.responds(journal); });

@@ -17,8 +17,7 @@ class Node {
                  .required_quorum = 1,
                  .log = casty::log_level::error,
                  .agreed_log = {.engine = casty::agreed_log_engine::postgres, .conninfo = database},
-                 .storage = database,
-                 .edition = 2027}) {
+                 .storage = database}) {
     host_accounts(system_);
   }
   // end of part

@@ -54,8 +54,7 @@ void print_some(casty::actor_system& system, const casty::actor_ref<Export>& fro
 // end of part
 
 int main() {
-  const casty::cluster_options options{
-      .name = "reports", .log = casty::log_level::warning, .edition = 2027};
+  const casty::cluster_options options{.name = "reports", .log = casty::log_level::warning};
   casty::clustered_actor_system first(options);
   casty::clustered_actor_system second(options);
   first.spawn(table(), "table");

@@ -34,8 +34,7 @@ inline int run_node(pid_t run, std::size_t number, const other_role& role, Stora
          .seed_nodes = {host + ":25520", host + ":25521", host + ":25522"},
          .required_quorum = 3,
          .log = casty::log_level::error,
-         .storage = storage == Storage::sqlite ? "sqlite:" + file : "memory",
-         .edition = 2027});
+         .storage = storage == Storage::sqlite ? "sqlite:" + file : "memory"});
     role(node);
     if (number != 0) {
       (void)node.run_until_signal();

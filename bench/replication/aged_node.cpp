@@ -1,13 +1,12 @@
 // A service with a long history, and its client. `bench/run aged` starts both.
 //
 //   bench_aged_node host ADDRESS FOLDER VERSION REPLAY_VERSION READ_US IDLE_MS
-//                   EDITION IN_BACKGROUND WALK_SHARE WEIGHT HAS_FLAG SEED...
+//                   IN_BACKGROUND WALK_SHARE WEIGHT HAS_FLAG SEED...
 //   bench_aged_node client SEED...
 //
 // REPLAY_VERSION is "-" if it is not set. READ_US is the delay of slow_reads.hpp, and IDLE_MS is
-// `passivate_after`; 0 leaves either out, and so it does for EDITION. IN_BACKGROUND and WALK_SHARE
-// are options of the accounts; the latter is "-" for its default. WEIGHT changes their event
-// handler, and HAS_FLAG their state.
+// `passivate_after`; 0 leaves either out. IN_BACKGROUND and WALK_SHARE are options of the accounts;
+// the latter is "-" for its default. WEIGHT changes their event handler, and HAS_FLAG their state.
 //
 // Each line of the input gets a line of JSON. A host replies with its state, and leaves the cluster
 // at the end of the input. A client has these commands:
@@ -126,23 +125,22 @@ void host(const std::vector<std::string>& words) {
   if (const std::chrono::milliseconds idle(std::stol(words.at(6))); idle != 0ms) {
     options.passivate_after = idle;
   }
-  options.replays_in_background = words.at(8) == "1";
-  if (words.at(9) != "-") {
-    options.walk_share = std::stod(words.at(9));
+  options.replays_in_background = words.at(7) == "1";
+  if (words.at(8) != "-") {
+    options.walk_share = std::stod(words.at(8));
   }
-  const std::int64_t weight = std::stoll(words.at(10));
-  const bool has_flag = words.at(11) == "1";
+  const std::int64_t weight = std::stoll(words.at(9));
+  const bool has_flag = words.at(10) == "1";
 
   std::atomic<bool> is_leader = false;
   const std::size_t colon = address.find(':');
   casty::clustered_actor_system node(
       {.host = address.substr(0, colon),
        .port = static_cast<std::uint16_t>(std::stoul(address.substr(colon + 1))),
-       .seed_nodes = {words.begin() + 12, words.end()},
+       .seed_nodes = {words.begin() + 11, words.end()},
        .version = words.at(3),
        .data_dir = words.at(2) + "/cluster",
-       .storage = "sqlite:" + file,
-       .edition = static_cast<std::uint32_t>(std::stoul(words.at(7)))});
+       .storage = "sqlite:" + file});
   (void)node.subscribe_members(
       [&](const casty::leader_changed& event) { is_leader = event.leader.address == address; });
   node.host(accounts, has_flag ? history<FlaggedTally>(weight) : history<Tally>(weight), options);
@@ -288,7 +286,7 @@ int main(int count, char** arguments) try {
     }
   } else {
     throw std::runtime_error(
-        "arguments: host ADDRESS FOLDER VERSION REPLAY_VERSION READ_US IDLE_MS EDITION "
+        "arguments: host ADDRESS FOLDER VERSION REPLAY_VERSION READ_US IDLE_MS "
         "IN_BACKGROUND WALK_SHARE WEIGHT HAS_FLAG SEED... | "
         "client SEED...");
   }

@@ -176,7 +176,7 @@ class Phases:
     def change(self, name: str, in_background: bool, **changed: Any) -> None:
         """Deploys a change, and takes it back during its walk. Then the change stays."""
         cluster = self.cluster
-        cluster.options.edition, cluster.options.in_background = 2027, 0
+        cluster.options.in_background = 0
         self.restart_all(READ_US, walk_share="0")
         self.roll(f"{name}_restart")  # so both windows follow a rolling restart under load
         self.stay(f"{name}_rest")
@@ -208,8 +208,8 @@ class Phases:
         self.change("forgotten", in_background=False, weight=self.cluster.options.weight + 1)
 
     def unversioned(self) -> None:
-        if self.cluster.options.edition:
-            self.cluster.options.edition, self.cluster.options.in_background = 0, 0
+        if self.cluster.options.in_background or self.cluster.options.walk_share != "-":
+            self.cluster.options.in_background = 0
             self.restart_all(READ_US, walk_share="-")
         self.last_replay_version = self.cluster.options.replay_version
         self.cluster.options.version += 1

@@ -34,7 +34,6 @@ class HostOptions:
     replay_version: str = "1"
     read_us: int = 0
     idle_ms: int = 0
-    edition: int = 0
     in_background: int = 0
     walk_share: str = "-"
     weight: int = 1

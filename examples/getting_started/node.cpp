@@ -39,8 +39,7 @@ void run_node(int number) {
       .host = "127.0.0.1",
       .port = static_cast<std::uint16_t>(25520 + number),
       .seed_nodes = {"127.0.0.1:25521", "127.0.0.1:25522", "127.0.0.1:25523"},
-      .storage = "sqlite:" + folder + "/rooms.db",
-      .edition = 2027});
+      .storage = "sqlite:" + folder + "/rooms.db"});
   casty::observer observer(node, {.port = static_cast<std::uint16_t>(9460 + number)});
 
   node.host(rooms, room(), {.num_shards = 12});

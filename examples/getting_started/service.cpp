@@ -10,8 +10,7 @@
 constexpr casty::entity_type<Room> rooms("rooms");
 
 int main() try {
-  casty::clustered_actor_system node(
-      {.name = "museum", .storage = "sqlite:service.db", .edition = 2027});
+  casty::clustered_actor_system node({.name = "museum", .storage = "sqlite:service.db"});
   node.host(rooms, room());
 
   casty::http_gateway api(node, {.port = 8080});

@@ -61,7 +61,7 @@ void run(const std::vector<std::string>& words) {
   const std::string& id = words[2];
 
   // part: a client
-  casty::cluster_client client({.seed_nodes = {address}, .label = "shop_client", .edition = 2027});
+  casty::cluster_client client({.seed_nodes = {address}, .label = "shop_client"});
   if (is("top-up", 5)) {
     const std::string& receipt = words[4];  // each one counts once, whoever repeats the command
     const Cents balance =

@@ -113,13 +113,13 @@ class eraser {
   // The owner may not have spawned the type yet.
   static void throw_if_lasting(errc failure) {
     if (detail::traits_of(failure).is_lasting && failure != errc::unknown_type) {
-      throw error(failure, failure == errc::not_event_sourced
-                               ? "only an event-sourced entity can be erased"
-                           : failure == errc::bad_argument
-                               ? "the members have clients_may_erase = false; erase on a member"
-                           : failure == errc::start_failed
-                               ? "the entity cannot start; see the log of its owner"
-                               : "the owner cannot read the request; see its log");
+      throw error(failure,
+                  failure == errc::not_event_sourced ? "only an event-sourced entity can be erased"
+                  : failure == errc::bad_argument
+                      ? "a client may not erase; erase on a member, or set clients_may_erase there"
+                  : failure == errc::start_failed
+                      ? "the entity cannot start; see the log of its owner"
+                      : "the owner cannot read the request; see its log");
     }
   }
 

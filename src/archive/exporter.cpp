@@ -16,7 +16,6 @@ namespace casty::archive {
 
 namespace {
 
-constexpr const char* dormant_omission = "The archive lacks the dormant type ";
 constexpr unsigned cut_attempts_max = 5;
 constexpr duration cut_pause = duration::seconds(1);  // lets the held writes finish
 
@@ -160,7 +159,7 @@ void exporter::omit_dormant_type(const std::string& type, const std::string& rea
                            "; host it again, accept that with --skip " + type +
                            ", or remove it with: casty cluster drop " + type;
   reject_if(options_.is_final, "a final export would lack the dormant type " + text);
-  note_omission(dormant_omission + text);
+  note_omission("The archive lacks the dormant type " + text);
 }
 
 void exporter::begin_in(std::size_t part, part_status& status) {
@@ -439,18 +438,6 @@ task<void> exporter::clean_up() {
     }
   });
   co_await ending;
-}
-
-journal_status failure_of_dormant_types(const archive_summary& summary) {
-  std::string notes;
-  for (const std::string& each : summary.notes) {
-    if (each.starts_with(dormant_omission)) {
-      notes.append(". ").append(each);
-    }
-  }
-  return notes.empty()
-             ? journal_status()
-             : journal_status{errc::unavailable, "the archive is written, but incomplete" + notes};
 }
 
 task<void> resume_shards(part_client& client) {

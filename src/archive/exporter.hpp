@@ -59,10 +59,6 @@ class exporter {
   archive_summary summary_;
 };
 
-/// Fails if an archive lacks a dormant type that was not skipped. A caller of `export_archive` may
-/// ignore the omissions, and must still notice the absence of a whole type.
-[[nodiscard]] journal_status failure_of_dormant_types(const archive_summary& summary);
-
 /// Opens the shards that a final export has closed.
 [[nodiscard]] task<void> resume_shards(part_client& client);
 

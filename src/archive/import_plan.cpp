@@ -217,7 +217,6 @@ void import_plan::convert(cluster::data_objects& objects) {
       const sharding::list_place place{layout.system + '/' + type, shard, layout.num_shards};
       data.entities.push_back({shard, place.name(), 0, std::move(events)});
     }
-    waking_entities_ += gathered.wakes.size();
     std::ranges::move(gathered.wakes.split(layout), std::back_inserter(data.entities));
     for (cluster::converted_data::entity& each : data.entities) {
       const std::size_t part = routes_->journal_of(layout, each.shard);

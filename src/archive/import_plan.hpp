@@ -44,8 +44,6 @@ class import_plan {
   }
   /// No epoch in the files is greater.
   [[nodiscard]] std::uint64_t epoch() const noexcept { return epoch_; }
-  /// The entities with reminders, calls or deliveries. It is known after `convert`.
-  [[nodiscard]] std::size_t waking_entities() const noexcept { return waking_entities_; }
   [[nodiscard]] const std::set<std::string>& notes() const noexcept { return notes_; }
 
  private:
@@ -82,7 +80,6 @@ class import_plan {
   std::map<std::string, gathered_type> gathered_;
   std::vector<std::pair<std::size_t, cluster::converted_data::entity>> converted_;
   std::uint64_t epoch_ = 0;
-  std::size_t waking_entities_ = 0;
 };
 
 }  // namespace casty::archive

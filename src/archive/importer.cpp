@@ -27,13 +27,12 @@ task<archive_summary> importer::run(std::vector<std::string> paths) {
   });
   co_await describing;
   reject_if(parts_.parts().empty(), "the cluster has no type with a journal or replicas");
-  const detail::system_services& system = *detail::system_of(client_->self());
   const std::string& cluster = parts_.parts().front().layout->system;
   const bool renames_cluster = std::ranges::any_of(files_, [&](const archive_reader& each) {
     return each.content() != nullptr && each.content()->system != cluster;
   });
-  options_.is_paused =
-      options_.is_paused || (renames_cluster && system.safe.pauses_renamed_import.is_on());
+  // Such an import is often the test of a backup, whose calls would reach the real services.
+  options_.is_paused = options_.is_paused || renames_cluster;
   co_await await_copies();
   std::vector<std::size_t> journals = co_await find_journals();
   routes_ = std::make_unique<import_routes>(parts_, std::move(journals), options_);
@@ -50,9 +49,6 @@ task<archive_summary> importer::run(std::vector<std::string> paths) {
   id_ = choose_id();
   summary_.notes.assign(plan_->notes().begin(), plan_->notes().end());
   note_projections();
-  if (renames_cluster && !options_.is_paused && plan_->waking_entities() != 0) {
-    warn_of_stored_work();
-  }
 
   // No part opens before all are verified.
   bool is_verified = false;
@@ -123,17 +119,6 @@ task<void> importer::await_copies() {
                       placed.loss);
     }
   }
-}
-
-// Such an import is often the test of a backup, whose calls would reach the real services.
-void importer::warn_of_stored_work() {
-  const std::string text = std::to_string(plan_->waking_entities()) +
-                           " entities of the archive have reminders, calls or deliveries, which "
-                           "will run in this cluster, too; to test a backup, import it with "
-                           "--paused";
-  detail::system_of(client_->self())
-      ->log.write(log_level::warning, "an import renames the cluster", {{"reason", text}});
-  options_.on_progress({text});
 }
 
 void importer::note_projections() {

@@ -28,7 +28,6 @@ class importer {
  private:
   [[nodiscard]] task<void> check_files(std::vector<std::string> paths);
   [[nodiscard]] task<void> await_copies();
-  void warn_of_stored_work();
   void note_projections();
   /// See the constructor of `import_routes`.
   [[nodiscard]] task<std::vector<std::size_t>> find_journals();

@@ -118,7 +118,6 @@ class storage_visit {
             store.write(erasure_of(description, found->num_shards, order_.action), done);
           });
       (void)co_await erasing;
-      services_->shards.cancel_unused_warning(order_.type);
     }
   }
 

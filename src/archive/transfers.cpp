@@ -133,13 +133,15 @@ task<behavior<run_transfer>> run(actor_context<run_transfer> ctx, run_transfer r
   co_return behaviors::stopped;
 }
 
-journal_status failure_of_omissions(const archive_summary& summary, bool refuses_all) {
-  if (!refuses_all || summary.omissions == 0) {
-    return failure_of_dormant_types(summary);
+journal_status failure_of_omissions(const archive_summary& summary, bool allows_omissions) {
+  if (allows_omissions || summary.omissions == 0) {
+    return {};
   }
-  return {errc::unavailable,
-          "the archive is written, but incomplete; to accept that, set allows_omissions. " +
-              summary.notes.front()};
+  std::string text = "the archive is written, but incomplete; to accept that, set allows_omissions";
+  for (std::uint32_t at = 0; at < summary.omissions; ++at) {
+    text.append(text.ends_with('.') ? " " : ". ").append(summary.notes[at]);
+  }
+  return {errc::unavailable, std::move(text)};
 }
 
 template <class Reply>
@@ -147,14 +149,13 @@ future<Reply> start_for_future(clustered_actor_system& node, std::string_view su
                                transfer_order order) {
   const explained_reply<Reply> reply(detail::services_of(node), subject);
   future<Reply> ended = reply.take_future();
-  const bool refuses_omissions = !order.exporting.allows_omissions &&
-                                 detail::services_of(node)->safe.refuses_incomplete_export.is_on();
+  const bool allows_omissions = order.exporting.allows_omissions;
   cluster::start_transfer(
       node, std::move(order),
       [=](const journal_status& status, [[maybe_unused]] const archive_summary& summary) {
         if constexpr (std::is_same_v<Reply, archive_summary>) {
-          reply.complete(
-              status.failed() ? status : failure_of_omissions(summary, refuses_omissions), summary);
+          reply.complete(status.failed() ? status : failure_of_omissions(summary, allows_omissions),
+                         summary);
         } else {
           reply.complete(status, {});
         }

@@ -21,6 +21,7 @@
 #include "config/toml_depth.hpp"
 #include "config/unknown_key.hpp"
 #include "core/file_content.hpp"
+#include "os/files.hpp"
 
 namespace casty {
 
@@ -153,6 +154,10 @@ class reader {
         problems_.push_back(
             {key.source().begin,
              in_quotes(name) + place() + " has no effect; " + std::string(ignored->reason), true});
+      } else if (const auto removed = std::ranges::find(removed_keys, name, &ignored_key::key);
+                 removed != removed_keys.end() && removed->table == path_) {
+        problems_.push_back({key.source().begin, in_quotes(name) + place() + " no longer exists; " +
+                                                     std::string(removed->reason)});
       } else {
         problems_.push_back({key.source().begin, unknown_key(path_, name, known_)});
       }
@@ -195,14 +200,15 @@ class reader {
     report_problem(node, in_quotes(key) + place() + " must be from " + text_of(limits.least) +
                              " to " + text_of(limits.most) + " (is " + text_of(number) + ")");
   }
-  // The warning does not show the value, which may be a secret.
-  void warn_of_variable(std::string_view key, const toml::node& node, std::string_view text) {
+  // In a secret, a variable is a mistake, because anybody could guess its text. The report does not
+  // show the value.
+  void report_variable(std::string_view key, const toml::node& node, std::string_view text) {
     if (has_variable(text)) {
       problems_.push_back({node.source().begin,
                            in_quotes(key) + place() +
                                " seems to contain a variable, but casty does not replace variables "
                                "and uses the text as it is; write the value, or set it in the code",
-                           true, key.ends_with("secret") || key == "password"});
+                           !key.ends_with("secret") && key != "password"});
     }
   }
   // The error for a string that should be "host:port".
@@ -260,7 +266,7 @@ class reader {
       report_problem(
           node, in_quotes(key) + place() + " must be at most 127 letters, digits, '-', '_', '.'");
     } else {
-      warn_of_variable(key, node, *text);
+      report_variable(key, node, *text);
       field = *text;
     }
   }
@@ -285,7 +291,7 @@ class reader {
       } else if (text->empty()) {
         report_problem(each, in_quotes(key) + place() + " contains an empty string");
       } else {
-        warn_of_variable(key, each, *text);
+        report_variable(key, each, *text);
         field.push_back(*text);
       }
     }
@@ -306,7 +312,7 @@ class reader {
       } else if (!is_address(*text)) {
         report_problem(to, bad_address(key, *text));
       } else {
-        warn_of_variable(key, to, std::string(from.str()) + ' ' + *text);
+        report_variable(key, to, std::string(from.str()) + ' ' + *text);
         field.insert_or_assign(std::string(from.str()), *text);
       }
     }
@@ -352,6 +358,17 @@ void check_files(const toml::node& node, const tls_settings& tls, std::vector<pr
   }
 }
 
+// Others may create files in a folder above, such as /tmp. Such a file would set the secret.
+void check_owner(const std::string& path) {
+  for (const auto owner : {os::owner_of_name(path.c_str()), os::owner_of(path.c_str())}) {
+    if (owner && *owner != 0 && *owner != os::this_user()) {
+      throw config_error(path, 0, 0,
+                         "the file belongs to the user " + std::to_string(*owner) +
+                             ", and not to this one or root; to use it, pass its path");
+    }
+  }
+}
+
 void check_secrets(const toml::table& whole, std::vector<problem>& problems) {
   for (const std::string key :
        {"secret", "previous_secret", "client_secret", "previous_client_secret"}) {
@@ -387,8 +404,7 @@ std::shared_ptr<const void> read_name(const toml::key& key, std::vector<problem>
     try {
       std::shared_ptr<const void> pattern = make_pattern(name);
       if (!meant.empty()) {
-        problems.push_back(
-            {position, in_quotes(name) + " is a regular expression" + remedy, true, true});
+        problems.push_back({position, in_quotes(name) + " is a regular expression" + remedy});
       }
       return pattern;
     } catch (const std::regex_error&) {
@@ -505,11 +521,6 @@ configuration parse_config(std::string_view text, std::string_view file) {
     detail::read_actors(*actors, made, problems);
   }
   top.refuse_unknown();
-  for (const problem& each : problems) {
-    if (each.is_likely_mistake) {
-      made.likely_mistakes.push_back(detail::line_of(each, file));
-    }
-  }
   made.warnings = detail::warnings_or_throw(std::move(problems), file);
   detail::note_places(whole, file, made);
   return made;
@@ -530,6 +541,7 @@ configuration load_config() {
     const fs::path candidate = folder / "casty.toml";
     std::error_code unreadable;
     if (fs::exists(candidate, unreadable)) {
+      detail::check_owner(candidate.string());
       return load_config(candidate.string());
     }
     if (folder == folder.root_path()) {

@@ -39,4 +39,16 @@ inline constexpr std::array ignored_keys{
                 "'interval_seconds' and [cluster.failure_detector] determine the detection"},
 };
 
+// Keys of the last release that a file must no longer have. The reason is the upgrade step.
+inline constexpr std::array removed_keys{
+    ignored_key{"system", "edition",
+                "remove it, because casty is always safe, and see \"Before you update\" in the "
+                "changelog for the options that it has set"},
+    ignored_key{"system", "safe_defaults",
+                "remove it, and see \"Before you update\" in the changelog for its keys"},
+    ignored_key{"cluster", "waits_for_started", "remove it, because a node always waits"},
+    ignored_key{"cluster", "started_after_seconds",
+                "remove it, and call started() on each node after its last spawn"},
+};
+
 }  // namespace casty::detail

@@ -9,9 +9,13 @@
 
 namespace casty::detail {
 
+namespace {
+
 std::string line_of(const problem& found, std::string_view file) {
   return config_error(file, found.position.line, found.position.column, found.text).what();
 }
+
+}  // namespace
 
 std::vector<std::string> warnings_or_throw(std::vector<problem> problems, std::string_view file) {
   constexpr std::size_t reported_problems_max = 50;

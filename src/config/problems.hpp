@@ -14,11 +14,7 @@ struct problem {
   toml::source_position position;
   std::string text;
   bool is_warning = false;
-  bool is_likely_mistake = false;  // of a warning: see `configuration::likely_mistakes`
 };
-
-/// The text with its place.
-[[nodiscard]] std::string line_of(const problem& found, std::string_view file);
 
 /// Returns the warnings, in the order of the file.
 ///

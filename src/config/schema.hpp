@@ -13,7 +13,6 @@
 #include <type_traits>
 
 #include "casty/config/settings.hpp"
-#include "config/edition.hpp"
 
 namespace casty::detail {
 
@@ -67,34 +66,11 @@ struct words<dispatcher> {
 template <class Settings, class Type>
 concept maybe_const = std::same_as<std::remove_const_t<Settings>, Type>;
 
-// g++ 12 reads the value of an empty `optional` in advance, and then warns of its own read.
-#if defined(__GNUC__) && !defined(__clang__)
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
-#endif
-void visit_keys(auto& v, maybe_const<safe_defaults> auto& settings) {
-  for (const edition_row& row : edition_rows) {
-    auto& flag = settings.*row.flag;
-    std::optional<bool> value = flag.is_set() ? std::optional(flag.is_on()) : std::nullopt;
-    v.value(row.key, value, limits{});
-    if constexpr (!std::is_const_v<std::remove_reference_t<decltype(flag)>>) {
-      if (value.has_value()) {
-        flag = *value;
-      }
-    }
-  }
-}
-#if defined(__GNUC__) && !defined(__clang__)
-#pragma GCC diagnostic pop
-#endif
-
 void visit_keys(auto& v, maybe_const<system_settings> auto& settings) {
   v.value("name", settings.name, limits{});
   v.value("workers", settings.workers, limits{0, 1024});
   v.value("shutdown_deadline_seconds", settings.shutdown_deadline_seconds, span);
   v.value("drain_timeout_seconds", settings.drain_timeout_seconds, span);
-  v.value("edition", settings.edition, limits{first_edition, last_edition});
-  v.section("safe_defaults", settings.safe_defaults);
 }
 
 void visit_keys(auto& v, maybe_const<log_settings> auto& settings) {
@@ -208,8 +184,6 @@ void visit_keys(auto& v, maybe_const<cluster_settings> auto& settings) {
   v.value("version", settings.version, limits{});
   v.value("required_quorum", settings.required_quorum, limits{0, 10'000});
   v.value("start_timeout_seconds", settings.start_timeout_seconds, some_span);
-  v.value("waits_for_started", settings.waits_for_started, limits{});
-  v.value("started_after_seconds", settings.started_after_seconds, some_span);
   v.value("awaits_import", settings.awaits_import, limits{});
   v.value("data_dir", settings.data_dir, limits{});
   v.value("storage", settings.storage, limits{});

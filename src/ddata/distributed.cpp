@@ -9,6 +9,7 @@
 
 #include "casty/runtime/detail/explained_reply.hpp"
 #include "casty/sharding/sharded.hpp"
+#include "core/reject_if.hpp"
 #include "ddata/client/client.hpp"
 #include "ddata/client/surveyor.hpp"
 #include "ddata/format/messages.hpp"
@@ -19,6 +20,7 @@
 #include "persistence/streams/stream_store.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/client_shards.hpp"
+#include "sharding/storage/rename_guard.hpp"
 #include "sharding/type_settings.hpp"
 
 namespace casty {
@@ -26,6 +28,9 @@ namespace casty {
 namespace {
 
 using detail::journal_access;
+
+constexpr const char* default_name = "data";
+constexpr const char* journaled_name = "journaled-data";  // the default with a journal
 
 bool is_in_memory(const distributed_options& options) noexcept {
   const streams::stream_source* const source =
@@ -59,8 +64,8 @@ bool has_stored_copy(const journal& storage, const std::string& name) {
   return own != nullptr && (own->has_entities || own->has_peers);
 }
 
-// The journal of an object whose options name none. The edition never hides data: an object that
-// the cluster keeps in memory stays there.
+// The journal of an object whose options name none. An object that the cluster keeps in memory
+// cannot move to the storage while it runs, and must not silently stay there.
 std::optional<journal> default_journal(clustered_actor_system& node,
                                        const cluster::node_services& services,
                                        const std::string& name) {
@@ -68,27 +73,30 @@ std::optional<journal> default_journal(clustered_actor_system& node,
   if (hosting.storage.empty() || hosting.storage == "memory") {
     return std::nullopt;
   }
-  if (!detail::services_of(node)->safe.stores_distributed_data.is_on()) {
-    node.log().warning(
-        "this distributed data is only in memory, although the node has a storage, so a restart of "
-        "all nodes loses it; set the edition, or pass node.storage(); to choose memory, pass "
-        "in_memory_journal() and the name",
-        {{"name", name}});
-    return std::nullopt;
-  }
   journal storage = node.storage();
   if (has_stored_copy(storage, name)) {
     return storage;
   }
   hosting.await_cluster();
-  if (!services.shards.is_in_memory(name).value_or(false)) {
-    return storage;
-  }
-  node.log().warning(
-      "this distributed data stays in memory, where the cluster has it from before the edition; to "
-      "move it, copy it to the object of distributed(node.storage()), and use only that one",
-      {{"name", name}});
-  return std::nullopt;
+  reject_if(services.shards.is_in_memory(name).value_or(false),
+            "the running cluster keeps the distributed data '" + name +
+                "' in memory, but this node would keep it in its storage; to stay in memory, pass "
+                "{.name = \"" +
+                name +
+                "\", .journal = casty::in_memory_journal()}; to store the data, run casty cluster "
+                "export --final, and import the archive into new files");
+  return storage;
+}
+
+// `distributed()` and `distributed(journal)` are two objects, so a switch would begin empty.
+void check_other_default(clustered_actor_system& node, const cluster::node_services& services,
+                         const std::string& name, const journal& store) {
+  const std::string other = name == default_name ? journaled_name : default_name;
+  reject_if(services.data.find(other) == nullptr &&
+                sharding::is_new_beside_data(*detail::services_of(node), store, name, other),
+            "the distributed data '" + name + "' would begin empty beside the data of '" + other +
+                "'; to continue with that data, pass {.name = \"" + other +
+                "\"} and the same journal; for a new object, pass its name");
 }
 
 std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
@@ -213,14 +221,17 @@ distributed_data clustered_actor_system::distributed(const journal& store) {
 
 distributed_data clustered_actor_system::distributed(const distributed_options& options) {
   const std::string name = !options.name.empty() ? options.name
-                           : options.journal     ? "journaled-data"
-                                                 : "data";
+                           : options.journal     ? journaled_name
+                                                 : default_name;
   const cluster::node_services& services = detail::cluster_services_of(*this);
   services.require_member("distributed() with options");
   // The choice may wait, so it must not keep others from opening their objects.
   distributed_options settled = options;
-  if (!options.journal && services.data.find(name) == nullptr) {
-    settled.journal = default_journal(*this, services, name);
+  if (services.data.find(name) == nullptr) {
+    settled.journal = options.journal ? options.journal : default_journal(*this, services, name);
+    if (settled.journal && options.name.empty()) {
+      check_other_default(*this, services, name, *settled.journal);
+    }
   }
   auto port = std::static_pointer_cast<ddata::client_port>(services.data.find_or_open(
       name, [&] { return open_object(*this, services, name, settled); }));

@@ -40,7 +40,7 @@ detail::request_key key_in(const request_head& head, const expose_options& optio
     refuse_request(options.is_event_sourced ? "the request needs exactly one Idempotency-Key"
                                             : "this type cannot remember an Idempotency-Key");
   }
-  const detail::request_key key = key_of_header(head.keys.front(), gateway.structured_keys);
+  const detail::request_key key = key_of_header(head.keys.front());
   return head.callers.empty() ? key : key_of_user(key, caller_in(head.callers, gateway));
 }
 
@@ -178,8 +178,7 @@ std::variant<admitted_request, response> admit_to_route(const request_head& head
   try {
     const route_path path = split_route_path(target.substr(0, mark));
     admitted_request request{routes.find(path.names), entity_id_in(path)};
-    request.has_empty_segment = has_empty_segment(path.encoded_id);
-    if (request.has_empty_segment && options.is_strict) {
+    if (has_empty_segment(path.encoded_id)) {
       throw problem{404, "no_route",
                     "the path has an empty segment; write a slash of the id as %2F"};
     }

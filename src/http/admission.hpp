@@ -25,7 +25,6 @@ struct admitted_request {
   detail::request_key key = {};
   bool is_get = false;  // also for HEAD, and for a stream
   bool is_stream = false;
-  bool has_empty_segment = false;                      // in the id of its path
   std::vector<wire::query_parameter> parameters = {};  // of a GET
   preconditions conditions = {};
   std::string caller_name = {};  // empty unless the message has a `casty::caller`

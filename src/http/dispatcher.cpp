@@ -45,7 +45,6 @@ dispatcher::dispatcher(actor_system& system, const http_options& options)
       options_(options),
       rules_(options.host, options.token_file, {"gateway", "http_options"}, options.allowed_hosts),
       routes_(*detail::services_of(system)),
-      doubts_(system.log()),
       streams_(system) {
   check_caller_header(options.caller_header);
 }
@@ -86,13 +85,10 @@ response dispatcher::description_for(const request_head& head) const {
 wire::request_bytes dispatcher::fields_of(const admitted_request& request, std::string_view body) {
   const route& to = *request.to;
   const wire::form& type = *to.forms->root();
-  wire::request_bytes fields =
-      request.is_get ? wire::read_query(type, request.parameters, to.omitted(), options_.is_strict,
-                                        request.caller_name)
-                     : wire::read_request(type, body.empty() ? "{}" : body, to.omitted(),
-                                          options_.is_strict, request.caller_name);
-  doubts_.note(request, fields.doubtful);
-  return fields;
+  return request.is_get
+             ? wire::read_query(type, request.parameters, to.omitted(), request.caller_name)
+             : wire::read_request(type, body.empty() ? "{}" : body, to.omitted(),
+                                  request.caller_name);
 }
 
 std::optional<response> dispatcher::send(const admitted_request& request, std::string_view body,

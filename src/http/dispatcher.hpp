@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "http/admission.hpp"
-#include "http/doubt_log.hpp"
 #include "http/event_streams.hpp"
 #include "http/problems.hpp"
 #include "http/route_registry.hpp"
@@ -54,8 +53,8 @@ class dispatcher {
 
  private:
   /// @throws  `json_error`.
-  [[nodiscard]] wire::request_bytes fields_of(const admitted_request& request,
-                                              std::string_view body);
+  [[nodiscard]] static wire::request_bytes fields_of(const admitted_request& request,
+                                                     std::string_view body);
   [[nodiscard]] response description_for(const request_head& head) const;
   [[nodiscard]] response response_to_reply(const admitted_request& request, std::string_view reply);
   /// Call it in a handler of the exception.
@@ -68,7 +67,6 @@ class dispatcher {
   observe::access_rules rules_;
   route_registry routes_;
   std::map<std::pair<const route*, errc>, detail::log_limit> failure_logs_;
-  doubt_log doubts_;
   event_streams streams_;
 };
 

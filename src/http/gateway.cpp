@@ -12,12 +12,6 @@ namespace casty {
 
 namespace {
 
-http_options with_safe_defaults(http_options options, const safe_defaults& safe) {
-  options.is_strict = options.is_strict || safe.strict_gateway.is_on();
-  options.structured_keys = options.structured_keys || safe.structured_keys.is_on();
-  return options;
-}
-
 // A field behind the `reply_to` counts as added later. If all fields are there, the author has more
 // likely put the `reply_to` first without a thought.
 void warn_of_omittable_zero(detail::system_services& system, const http::route& added) try {
@@ -54,8 +48,7 @@ struct http_gateway::parts {
 
 http_gateway::http_gateway(actor_system& system, const http_options& options) {
   (void)node_of(system);  // throws for a system without a cluster
-  parts_ = std::make_unique<parts>(system,
-                                   with_safe_defaults(options, detail::services_of(system)->safe));
+  parts_ = std::make_unique<parts>(system, options);
 }
 
 http_gateway::~http_gateway() = default;
@@ -65,10 +58,7 @@ std::uint16_t http_gateway::port() const noexcept { return parts_->listener.port
 std::string http_gateway::openapi() const { return parts_->requests.openapi(); }
 
 void http_gateway::add(std::string_view type, const std::vector<detail::http_route>& routes,
-                       const detail::http_target& target, const expose_options& given) {
-  expose_options options = given;
-  options.applies_defaults =
-      given.applies_defaults || parts_->services.safe.applies_defaults.is_on();
+                       const detail::http_target& target, const expose_options& options) {
   detail::check_deadline(options.deadline);
   reject_if(!options.is_event_sourced && (options.requires_key || target.shards == nullptr),
             "a type that is not event-sourced has no keys, and is exposed by its sharded_ref");

@@ -109,13 +109,10 @@ class structured_key_reader {
 
 }  // namespace
 
-detail::request_key key_of_header(std::string_view value, bool is_structured) {
+detail::request_key key_of_header(std::string_view value) {
   try {
-    if (is_structured && value.starts_with('"')) {
-      return detail::key_of_caller(structured_key_reader(value).read());
-    }
-    const bool has_quotes = value.size() > 1 && value.starts_with('"') && value.ends_with('"');
-    return detail::key_of_caller(has_quotes ? value.substr(1, value.size() - 2) : value);
+    return value.starts_with('"') ? detail::key_of_caller(structured_key_reader(value).read())
+                                  : detail::key_of_caller(value);
   } catch (const error&) {
     throw problem{400, "bad_request", "an Idempotency-Key has 1 to 255 bytes"};
   }

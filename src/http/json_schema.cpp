@@ -109,8 +109,8 @@ std::string pattern_of_range(integer_range range) {
 class schema_writer {
  public:
   /// For a request, which may have 64 bits as text, and may omit fields.
-  schema_writer(wire::omitted_fields omitted, bool is_strict, named_schemas& named) noexcept
-      : named_(&named), is_request_(true), is_strict_(is_strict), omitted_(omitted) {}
+  schema_writer(wire::omitted_fields omitted, named_schemas& named) noexcept
+      : named_(&named), is_request_(true), omitted_(omitted) {}
   /// For a reply.
   schema_writer(const json_options& options, named_schemas& named) noexcept
       : named_(&named), int64_as_text_(options.int64_as_text) {}
@@ -187,8 +187,8 @@ class schema_writer {
     }
     switch (type.kind) {
       case form_kind::time:
-        return is_strict_ && wire::counts_days(type) ? "a date, or a midnight in UTC"
-                                                     : wire::limits_of_time(type);
+        return is_request_ && wire::counts_days(type) ? "a date, or a midnight in UTC"
+                                                      : wire::limits_of_time(type);
       case form_kind::c_string:
         return "at most " + std::to_string(type.node->size) + " bytes of UTF-8";
       case form_kind::pairs:
@@ -275,7 +275,7 @@ class schema_writer {
     }
     std::vector<std::string> choices{R"("type":"string","enum":[)" + words + ']'};
     if (is_request_) {
-      for (const integer_range each : wire::numbers_of_enum(type, is_strict_)) {
+      for (const integer_range each : wire::numbers_of_enum(type)) {
         choices.push_back(integer(type, each));
       }
     } else if (!type.has(wire::detail::type_trait::names_only)) {
@@ -321,21 +321,20 @@ class schema_writer {
 
   named_schemas* named_;
   bool is_request_ = false;
-  bool is_strict_ = false;
   bool int64_as_text_ = false;
   wire::omitted_fields omitted_ = wire::omitted_fields::empty;
 };
 
 }  // namespace
 
-std::string body_schema_of(const form& request, wire::omitted_fields omitted, bool is_strict,
+std::string body_schema_of(const form& request, wire::omitted_fields omitted,
                            named_schemas& named) {
-  return schema_writer(omitted, is_strict, named).definition_of(request);
+  return schema_writer(omitted, named).definition_of(request);
 }
 
-std::string request_schema_of(const form& type, wire::omitted_fields omitted, bool is_strict,
+std::string request_schema_of(const form& type, wire::omitted_fields omitted,
                               named_schemas& named) {
-  return schema_writer(omitted, is_strict, named).of(type);
+  return schema_writer(omitted, named).of(type);
 }
 
 std::string reply_schema_of(const form& type, const json_options& options, named_schemas& named) {

@@ -15,11 +15,11 @@ namespace casty::http {
 /// Describes the body of a POST. The request itself is not a reference, because its operation
 /// already has its name.
 [[nodiscard]] std::string body_schema_of(const wire::form& request, wire::omitted_fields omitted,
-                                         bool is_strict, named_schemas& named);
+                                         named_schemas& named);
 
 /// Describes the JSON that the gateway accepts for a part of a request.
 [[nodiscard]] std::string request_schema_of(const wire::form& type, wire::omitted_fields omitted,
-                                            bool is_strict, named_schemas& named);
+                                            named_schemas& named);
 
 /// Describes the JSON that the gateway writes. Structs allow the added fields of a later program.
 [[nodiscard]] std::string reply_schema_of(const wire::form& type, const json_options& options,

@@ -110,9 +110,7 @@ class operation_writer {
                           R"(,"parameters":[)" + parameters() + ']';
     if (!is_get_) {  // generated clients send the content type only with a body
       members += R"(,"requestBody":{"required":true,)" +
-                 content_of("json", body_schema_of(request, route_->omitted(), options_->is_strict,
-                                                   *named_)) +
-                 '}';
+                 content_of("json", body_schema_of(request, route_->omitted(), *named_)) + '}';
     }
     return '{' + members + R"(,"responses":{)" + responses() + "}}";
   }
@@ -133,8 +131,7 @@ class operation_writer {
       if (const form& field = *request.parts[at]; wire::is_scalar(field)) {
         append_item(
             list, parameter_of(request.words[at], "query", !wire::may_be_omitted(request, at, rule),
-                               request_schema_of(wire::without_optional(field), rule,
-                                                 options_->is_strict, *named_)));
+                               request_schema_of(wire::without_optional(field), rule, *named_)));
       }
     }
     for (const std::string_view header : {"If-Match", "If-None-Match"}) {

@@ -301,10 +301,8 @@ void add_stale_snapshots(std::vector<finding>& to, const detail::hosted_meter& t
   if (type.stale_snapshots != 0) {
     to.push_back({"stale_snapshots",
                   "Snapshots of '" + type.type +
-                      "' do not match their events, or cannot be checked or replaced, so entities "
-                      "may have wrong states. The log has the reason. If an event handler or a "
-                      "setting that it reads has changed, give the type a new replay_version, or "
-                      "set the edition, with which casty corrects such states."});
+                      "' cannot be checked or replaced, so entities may have wrong states. The log "
+                      "has the reason."});
   }
 }
 
@@ -334,13 +332,13 @@ void add_old_calls(std::vector<finding>& to, const detail::hosted_meter& type) {
   constexpr std::int64_t old_call_ms = 30'000;
   for (const detail::call_meter& each : type.calls) {
     if (const std::int64_t hung = each.hung; hung != 0) {
-      to.push_back({"hung_attempts",
-                    "Attempts of the call " + each.name + " hang beyond their timeout, and keep " +
-                        std::to_string(hung) + " of its slots, for example for '" + type.type +
-                        '/' + each.hung_entity.get() +
-                        "'. Set a timeout in the performer's client, or " +
-                        (each.abandoned == 0 ? "set" : "raise") + " call_options::abandoned_max.",
-                    each.queued != 0});
+      to.push_back(
+          {"hung_attempts",
+           "Attempts of the call " + each.name + " hang beyond their timeout, and keep " +
+               std::to_string(hung) + " of its slots, for example for '" + type.type + '/' +
+               each.hung_entity.get() +
+               "'. Set a timeout in the performer's client, or raise call_options::abandoned_max.",
+           each.queued != 0});
     }
     if (const std::int64_t age = each.oldest_ms; age >= old_call_ms) {
       to.push_back({"old_call", "A call " + each.name + " of '" + type.type + '/' +

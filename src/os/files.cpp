@@ -146,6 +146,16 @@ bool is_private_folder(const std::string& path) noexcept {
          found.st_uid == ::geteuid() && (found.st_mode & (S_IRWXG | S_IRWXO)) == 0;
 }
 
+std::optional<user_id> owner_of(const char* path) noexcept {
+  struct stat found = {};
+  return ::stat(path, &found) == 0 ? std::optional<user_id>(found.st_uid) : std::nullopt;
+}
+
+std::optional<user_id> owner_of_name(const char* path) noexcept {
+  struct stat found = {};
+  return ::lstat(path, &found) == 0 ? std::optional<user_id>(found.st_uid) : std::nullopt;
+}
+
 // Some file systems have only one of the two functions. musl has no wrapper for `renameat2`.
 int rename_to_unused(const std::string& from, const std::string& to) noexcept {
 #if CASTY_OS_LINUX

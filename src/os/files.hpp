@@ -3,9 +3,11 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "os/descriptor.hpp"
+#include "os/process.hpp"
 
 namespace casty::os {
 
@@ -51,6 +53,10 @@ struct file_stamp {
 [[nodiscard]] int create_private_folder(const std::string& path) noexcept;
 /// True for a folder, and not a link, that belongs to this user and that nobody else can open.
 [[nodiscard]] bool is_private_folder(const std::string& path) noexcept;
+/// It follows links. Empty if the path cannot be examined.
+[[nodiscard]] std::optional<user_id> owner_of(const char* path) noexcept;
+/// The same for a link itself.
+[[nodiscard]] std::optional<user_id> owner_of_name(const char* path) noexcept;
 
 /// Gives a file the name `to`, and fails with EEXIST if that is taken. `from` may remain as a
 /// second name. Returns ENOTSUP if the file system cannot do that in one step.

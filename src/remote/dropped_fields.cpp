@@ -48,8 +48,9 @@ class refs_without_bytes final : public wire::ref_codec {
 
 // The message loses nothing if it stays the same when it is written without the fields, and read
 // with their defaults.
-bool loses_value(detail::system_services& system, const wire::message_descriptor& type,
-                 const void* message, const wire::field_plan& plan) try {
+template <class Descriptor>
+bool loses_value(detail::system_services& system, const Descriptor& type, const void* message,
+                 const wire::field_plan& plan) try {
   refs_without_bytes refs(system);
   wire::detail::sorted_tables sorted;  // NOLINT(misc-const-correctness): the encoder changes it
   wire::message_writer whole;
@@ -74,17 +75,23 @@ bool refuses_dropped_field(detail::system_services& system, const wire::message_
   if (!loses_value(system, type, message, plan)) {
     return false;
   }
-  const bool refuses = system.safe.refuses_dropped_fields.is_on();
   if (system.measures.is_first_report(std::string("dropped field ").append(type.description))) {
     system.log.write(
         log_level::warning,
-        refuses ? "a message is not sent, because another node lacks a field that it has set; keep "
-                  "the default until all nodes are updated"
-                : "another node drops a field that a message has set, and handles the rest; keep "
-                  "the default until all nodes are updated, or set the edition to refuse it",
-        {{"type", type.name}, {"address", address}, {"field", plan.missing_field()}});
+        "a message is not sent, because another node lacks a field that it has set; keep the "
+        "default until all nodes are updated",
+        {{"type", type.name}, {"address", address}, {"field", plan.dropped_field()}});
   }
-  return refuses;
+  return true;
+}
+
+void check_reply_fields(detail::system_services& system, const wire::detail::reply_descriptor& type,
+                        const void* reply, const wire::field_plan& plan) {
+  if (loses_value(system, type, reply, plan)) {
+    throw error(errc::schema_mismatch,
+                "the asker lacks a field that the reply has set, such as " + plan.dropped_field() +
+                    "; keep the default until all nodes and clients are updated");
+  }
 }
 
 }  // namespace casty::remote

@@ -74,7 +74,7 @@ struct node_settings {
   duration unreachable_timeout = duration::seconds(10);
   peer_limits limits = {};
   std::uint32_t requests_max = 0;  ///< see `client_options`; 0: no limit
-  bool clients_may_erase = true;   ///< see `cluster_options`
+  bool clients_may_erase = false;  ///< see `cluster_options`
 };
 
 /// Returns `count` if the protocol has no message with this fingerprint.

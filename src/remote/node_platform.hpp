@@ -35,10 +35,6 @@ class node_platform {
   [[nodiscard]] virtual std::size_t descriptors_max() const noexcept { return SIZE_MAX; }
   /// Stores the agreed log of a node with `data_dir`. Null: a file in that folder does.
   [[nodiscard]] virtual consensus::log_volume* log_volume() noexcept { return nullptr; }
-  /// Whether the node's disk has this file or folder.
-  [[nodiscard]] virtual bool has_path(const std::string& /*path*/) { return false; }
-  /// Creates a folder durably, but not its parent. False if that fails.
-  [[nodiscard]] virtual bool create_folder(const std::string& /*path*/) { return false; }
   /// Keeps the agreed log, if the options of the node name a store.
   [[nodiscard]] virtual consensus::log_store* log_store() noexcept { return nullptr; }
 

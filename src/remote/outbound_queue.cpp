@@ -204,7 +204,7 @@ std::shared_ptr<const wire::field_plan> outbound_queue::lossy_plan_for(
     if (is_first && name == descriptor.name) {
       auto plan = std::make_shared<const wire::field_plan>(descriptor.description, description,
                                                            wire::detail::origin::peer);
-      if (plan->fits() && !plan->missing_field().empty()) {
+      if (plan->fits() && !plan->dropped_field().empty()) {
         known->second = std::move(plan);
       }
     }

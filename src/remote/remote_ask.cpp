@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "casty/remote/detail/protocol_descriptor.hpp"
+#include "remote/dropped_fields.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
+#include "wire/field_plan.hpp"
 
 namespace casty::wire::detail {
 
@@ -26,7 +28,12 @@ void send_reply(const remote_asker& asker, ask_state* completed) {
   message_writer writer = std::move(spare);
   try {
     asker.route->begin(writer);
-    asker.reply->write(writer, completed);
+    if (const field_plan* const plan = writer.plan();
+        plan != nullptr && !plan->dropped_field().empty()) [[unlikely]] {
+      remote::check_reply_fields(*asker.refs->system(), *asker.reply,
+                                 casty::detail::payload_address(&completed->head), *plan);
+    }
+    asker.reply->move_to(writer, completed);
     asker.route->send(writer.bytes().view());
   } catch (...) {
     refuse_reply(*asker.refs, *asker.route, asker.reply->name);

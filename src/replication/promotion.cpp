@@ -279,17 +279,11 @@ std::optional<promotion_step> promotion::wait_for_answers(bool has_list) const {
     if (present_at(view, each.address) != nullptr) {
       return promotion_step{.reason = each.address + ' ' + each.reason};
     }
-    if (!has_list && !each.counts_as_empty) {
+    if (!has_list) {
       return promotion_step{.reason = "no present store has data, but " + each.address + ' ' +
                                       each.reason + "; let it spawn the type",
                             .advice = {each.address, "if it has no data"}};
     }
-  }
-  if (!has_list && !view.awaited.empty() && !std::exchange(context_->has_logged_silence, true)) {
-    context_->log.warning(
-        "a replicated type begins empty, although a member has not said whether it has data; call "
-        "started() there after the last spawn, and set waits_for_started",
-        {{"type", context_->type}, {"member", view.awaited.front().address}});
   }
   return std::nullopt;
 }

@@ -155,7 +155,6 @@ struct stream_context {
   bool has_free_pages = false;                            // since these shards were scheduled
   /// Takes over the reply to a confirmed deletion that may be large. Empty: it is sent at once.
   std::function<void(std::uint32_t shard, const reply_to<journal_status>&)> pace_deletion = {};
-  bool has_logged_silence = false;
   bool has_logged_lone_start = false;
 
   /// Null if the cluster does not know the store.

@@ -11,7 +11,6 @@
 #include "runtime/system/own_actors.hpp"
 #include "sharding/entity_places.hpp"
 #include "sharding/storage/blocking_calls.hpp"
-#include "sharding/storage/rename_guard.hpp"
 #include "sharding/type_settings.hpp"
 #include "sharding/wake/task_parcel.hpp"
 #include "sharding/walk/snapshot_walk.hpp"
@@ -70,10 +69,7 @@ shard_actors host_entities(clustered_actor_system& node, std::string_view name,
   const std::string type(name);
   const sharding::type_settings chosen = sharding::resolve(node, type, options);
   const handler_versions versions{
-      .replay = chosen.replay_version,
-      .program = services.hosting.version,
-      .is_hosted = true,
-      .is_corrected = chosen.walk_share != 0 && services_of(node)->safe.corrects_snapshots.is_on()};
+      .replay = chosen.replay_version, .program = services.hosting.version, .is_hosted = true};
   // NOLINTBEGIN(bugprone-unchecked-optional-access): `resolve` sets both
   const auto kind = std::make_shared<entity_kind>(
       make_kind({code, *chosen.journal, type, *chosen.name_prefix, options.snapshots,
@@ -87,10 +83,6 @@ shard_actors host_entities(clustered_actor_system& node, std::string_view name,
   }
   check_stored_names(*services_of(node), kind);
   announce_replays(node.log(), *kind);
-  if (services_of(node)->safe.refuses_empty_start.is_on() && !options.starts_empty &&
-      !services.transfers.awaits_import) {
-    sharding::guard_against_renaming(node, type, kind->journal);
-  }
   const auto send = [&directory = services.shards, type](const std::string& id,
                                                          open_task&& outcome) {
     if (const actor_handle shard = sharding::find_shard_actor(directory, type, id);

@@ -64,8 +64,8 @@ class shard_host {
   virtual void stop_when_idle(const actor_handle& entity, const std::string& id,
                               std::uint64_t run) = 0;
   virtual void stop(const actor_handle& entity, forced_stop kind) = 0;
-  /// The entity is stopped because of `passivate_after`.
-  virtual void report_idle(const std::string& /*id*/) {}
+  /// Whether `passivate_after` also applies to entities that are not event-sourced.
+  [[nodiscard]] virtual bool passivates_all() const noexcept { return true; }
   /// Puts a marker behind the messages of an entity, and reports when it has passed.
   ///
   /// @returns  True if it has passed already. Then nothing is reported.

@@ -106,7 +106,9 @@ class shard_runner final : public shard_host {
   void stop_when_idle(const actor_handle& entity, const std::string& id,
                       std::uint64_t run) override;
   void stop(const actor_handle& entity, forced_stop kind) override;
-  void report_idle(const std::string& id) override { type_->storage->note_idle_stop(id); }
+  [[nodiscard]] bool passivates_all() const noexcept override {
+    return type_->storage->passivates_all();
+  }
   [[nodiscard]] bool mark(const actor_handle& entity, const std::string& id,
                           std::uint64_t round) override;
   [[nodiscard]] type_limits& limits() const noexcept override { return limits_; }

@@ -170,6 +170,7 @@ void choose_walk(type_settings& settings, const type_config& config, const entit
 type_settings settings_of_form(type_form form, const type_config& config,
                                const sharding_options& code, const chosen_limits& limits) {
   config.refuse_if(limits.wait_max < duration(), "wait_max", "is negative; use 0 for no limit");
+  const bool has_idle_time = code.passivate_after >= duration();
   type_settings settings{
       .form = form,
       .placement = {.name = config.type,
@@ -177,20 +178,21 @@ type_settings settings_of_form(type_form form, const type_config& config,
                     .role = code.role,
                     .strategy = code.strategy,
                     .pinned_to = code.pinned_to},
-      .passivate_after = code.passivate_after,
+      .passivate_after = has_idle_time ? code.passivate_after : entity_options().passivate_after,
+      .passivates_all = has_idle_time,
       .remember_in = code.remember_in,
       .journal = code.journal,
       .name_prefix = code.name_prefix,
       .descendant_separator = code.descendant_separator,
       .starts_empty = code.starts_empty,
-      .limits = limits,
-      .warns_of_idle_stop = code.passivate_after == sharding_options().passivate_after};
+      .limits = limits};
   settings.spawn = spawn_settings_of(config, code);
   settings.replication =
       replication::choose_options(settings.placement, code.replication, config.entry.replication,
                                   config.defaults.replication, code.journal);
   if (form == type_form::singleton || code.remember_in) {  // these entities always run
     settings.passivate_after = {};
+    settings.passivates_all = true;
     settings.limits.running_max = 0;
   }
   // `[defaults.replication]` is meant only for the types that have events.

@@ -40,6 +40,7 @@ struct type_settings {
   /// The name and the shards. `open_shards` adds the protocol and the kind of storage.
   detail::shard_type_options placement = {};
   duration passivate_after = {};
+  bool passivates_all = true;  // otherwise only entities that are event-sourced
   std::optional<casty::journal> remember_in = {};
   std::optional<casty::journal> journal = {};
   std::optional<casty::replication::chosen_options> replication = {};
@@ -53,9 +54,8 @@ struct type_settings {
   double walk_share = 0;
 
   // These checks depend on whether the user has chosen an option, or has got its default.
-  bool checks_prefix = false;       // see prefix_check.hpp
-  bool warns_of_idle_stop = false;  // see `type_storage::note_idle_stop`
-  bool expects_events = false;      // see `type_storage::end_event_check`
+  bool checks_prefix = false;   // see prefix_check.hpp
+  bool expects_events = false;  // see `type_storage::end_event_check`
 };
 
 /// For `host`. The result has a journal and a prefix.

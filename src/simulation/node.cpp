@@ -34,7 +34,6 @@ client_options options_of_clients(const options& run, log_level log) {
   settled.log = settled.log == log_level::as_configured ? log : settled.log;
   if (settled.seed_nodes.empty()) {
     settled.name = run.node.name;
-    settled.edition = settled.edition != 0 ? settled.edition : run.node.edition;
     settled.secret = settled.secret.empty() ? run.node.client_secret : settled.secret;
     for (unsigned number = 0; number < run.nodes - run.clients; ++number) {
       settled.seed_nodes.push_back(address_of(number));

@@ -49,13 +49,6 @@ class simulated_platform final : public casty::remote::node_platform {
   [[nodiscard]] std::uint64_t incarnation() const noexcept override { return incarnation_; }
   [[nodiscard]] consensus::log_volume* log_volume() noexcept override { return &log_; }
   [[nodiscard]] consensus::log_store* log_store() noexcept override { return store_; }
-  [[nodiscard]] bool has_path(const std::string& path) override {
-    return log_.device().find(path) != nullptr;
-  }
-  [[nodiscard]] bool create_folder(const std::string& path) override {
-    log_.device().add(path, {});
-    return true;
-  }
   void take_requests(const local_requests& reply) override { requests_ = reply; }
   void start() override {}
   void stop() noexcept override {}

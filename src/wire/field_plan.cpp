@@ -173,6 +173,10 @@ class field_plan::comparison {
     if (common < known && plan_->missing_field_.empty()) {
       plan_->missing_field_ = name_of_field(local, common);
     }
+    if (common < known && plan_->dropped_field_.empty() && !local.name.starts_with("casty.") &&
+        !local.name.starts_with("casty::")) {
+      plan_->dropped_field_ = name_of_field(local, common);
+    }
     return true;
   }
 

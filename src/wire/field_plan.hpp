@@ -40,6 +40,8 @@ class field_plan {
   [[nodiscard]] const std::string& unknown_field() const noexcept { return unknown_field_; }
   /// The first field that only the local schema has.
   [[nodiscard]] const std::string& missing_field() const noexcept { return missing_field_; }
+  /// Like `missing_field`, without casty's own structs, whose readers can do without a new field.
+  [[nodiscard]] const std::string& dropped_field() const noexcept { return dropped_field_; }
   /// The same for alternatives: "alternative 3 in field 1 of Chosen".
   [[nodiscard]] const std::string& unknown_alternative() const noexcept {
     return unknown_alternative_;
@@ -77,6 +79,7 @@ class field_plan {
   std::string difference_;
   std::string unknown_field_;
   std::string missing_field_;
+  std::string dropped_field_;
   std::string unknown_alternative_;
   std::string missing_alternative_;
 };

@@ -43,10 +43,11 @@ struct integer_range {
 
 /// Empty if the value has no known name.
 [[nodiscard]] std::string_view enumerator_of(const form& type, wide_integer number) noexcept;
-/// The numbers that a request may have in place of an enumerator's name, in ascending order.
-///
-/// @param is_strict  Leaves out the numbers without a name, unless the enum asks for them.
-[[nodiscard]] std::vector<integer_range> numbers_of_enum(const form& type, bool is_strict = false);
+/// The numbers that may be values of an enum although they have no known name, in ascending order.
+[[nodiscard]] std::vector<integer_range> unnamed_numbers_of(const form& type);
+/// The numbers that a request may have in place of an enumerator's name: those above, if the enum
+/// has `names_only = false`, and otherwise none.
+[[nodiscard]] std::vector<integer_range> numbers_of_enum(const form& type);
 
 /// True if a time counts whole days, so that a date can stand for it.
 [[nodiscard]] bool counts_days(const form& time) noexcept;

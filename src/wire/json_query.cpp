@@ -81,8 +81,7 @@ bool is_scalar(const form& type) noexcept {
 }
 
 request_bytes read_query(const form& request, std::span<const query_parameter> parameters,
-                         omitted_fields omitted, bool is_strict,
-                         std::optional<std::string_view> caller_name) {
+                         omitted_fields omitted, std::optional<std::string_view> caller_name) {
   std::string json = "{";
   for (const query_parameter& each : parameters) {
     json += json.size() == 1 ? "" : ",";
@@ -90,7 +89,7 @@ request_bytes read_query(const form& request, std::span<const query_parameter> p
     json.append(":").append(json_of_parameter(request, each));
   }
   try {
-    return read_request(request, json + '}', omitted, is_strict, caller_name);
+    return read_request(request, json + '}', omitted, caller_name);
   } catch (const json_too_large&) {
     throw;
   } catch (const json_error& mistake) {

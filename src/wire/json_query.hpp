@@ -28,7 +28,7 @@ const form& without_optional(const form&& temporary) = delete;
 /// @throws  `json_error`, whose pointer names the parameter.
 [[nodiscard]] request_bytes read_query(const form& request,
                                        std::span<const query_parameter> parameters,
-                                       omitted_fields omitted, bool is_strict = false,
+                                       omitted_fields omitted,
                                        std::optional<std::string_view> caller_name = {});
 
 }  // namespace casty::wire

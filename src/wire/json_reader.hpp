@@ -38,30 +38,19 @@ class json_too_large : public json_error {
   using json_error::json_error;
 };
 
-/// A field whose value only a request that is not strict may have.
-struct doubtful_field {
-  std::string name;   ///< with its struct: "Subscribe.plan"
-  bool is_enum;       ///< otherwise it counts days
-  std::string value;  ///< the first such value
-
-  friend bool operator==(const doubtful_field&, const doubtful_field&) = default;
-};
-
 struct request_bytes {
   std::string bytes;             ///< Decode them with `missing_fields::marked`.
   std::size_t memory_bytes = 0;  ///< Of the decoded message during its ask: see `memory_estimate`.
-  std::vector<doubtful_field> doubtful = {};
 };
 
 /// Reads the JSON of a caller. Unlike `from_json`, it refuses likely mistakes, such as a rounded
 /// number, and values that are invalid for their type, such as February 31.
 ///
-/// @param is_strict  See `http_options`.
 /// @param caller_name  Fills each `casty::caller`, which the JSON then must not have. Without it,
 ///                     such a field is an ordinary one.
 /// @throws  `json_error`; `json_too_large` above `request_memory_max`.
 [[nodiscard]] request_bytes read_request(const form& request, std::string_view json,
-                                         omitted_fields omitted, bool is_strict = false,
+                                         omitted_fields omitted,
                                          std::optional<std::string_view> caller_name = {});
 
 }  // namespace casty::wire

@@ -192,19 +192,19 @@ TEST_CASE("archive/exporter: the summary counts the notes about data that the ar
   with_bank({.add_actors = add_actor}, [](const bank& source) {
     const support::folder files;
 
-    const casty::archive_summary summary = source.node().export_archive(files.file("a")).get();
+    const casty::archive_summary summary =
+        source.node().export_archive(files.file("a"), {.allows_omissions = true}).get();
 
     REQUIRE(summary.omissions == 1);
     CHECK(has(summary.notes.at(0), "events of local actors"));
   });
 }
 
-TEST_CASE("archive/exporter: with the edition, an omission fails the export unless it is allowed") {
+TEST_CASE("archive/exporter: an omission fails the export unless it is allowed") {
   const auto add_actor = [](casty::simulation::node& node, const casty::journal& journal) {
     node.system().spawn(account("local1", journal)).tell(Book{1, casty::ignored});
   };
-  const casty::safe_defaults refusing{.refuses_incomplete_export = true};
-  with_bank({.add_actors = add_actor, .safe_defaults = refusing}, [](const bank& source) {
+  with_bank({.add_actors = add_actor}, [](const bank& source) {
     const support::folder files;
 
     CHECK(has(failure_of(source.node().export_archive(files.file("a"))), "events of local actors"));

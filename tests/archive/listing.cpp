@@ -60,6 +60,7 @@ TEST_CASE("archive/listing: an id that exists all the time is on exactly one pag
         refs.insert_or_assign(node.number(), support::spawn_stored_accounts(
                                                  node, journal, storage.options_with(journal)));
       }
+      node.system().started();
     };
     const auto scenario = [](simulation::cluster& c, AccountRefs& refs) {
       support::settle_shards(c);

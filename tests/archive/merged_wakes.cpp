@@ -29,7 +29,12 @@ struct saved_wallets {
   void check_imported(bank_plan plan, const casty::import_options& options = {}) {
     plan.awaits_import = true;
     with_bank(scene.added_to(plan), [&](const bank& target) {
-      CHECK(target.node().import_archive({path}, options).get().notes.empty());
+      const bool is_paused = options.renamed.contains("casty");
+      CHECK(target.node().import_archive({path}, options).get().notes.size() ==
+            (is_paused ? 1 : 0));
+      if (is_paused) {
+        (void)target.node().resume_after_export().get();
+      }
       scene.check(target);
     });
   }

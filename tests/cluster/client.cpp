@@ -252,13 +252,13 @@ TEST_CASE("cluster/client: the functions of members throw through node_of") {
   });
 }
 
-TEST_CASE("cluster/client: an erasure names its client in the log, unless a key forbids it") {
+TEST_CASE("cluster/client: an erasure names its client in the log, and needs a key") {
   for (const bool may_erase : {true, false}) {
     std::string origins;
     run_settings chosen;
     chosen.options.node.clients_may_erase =
         casty::cluster_options_of(
-            casty::parse_config(may_erase ? "" : "cluster.clients_may_erase = false"))
+            casty::parse_config(may_erase ? "cluster.clients_may_erase = true" : ""))
             .clients_may_erase;
     chosen.options.node.log = casty::log_level::info;
     chosen.options.node.log_to = [&](const casty::log_line& line) {
@@ -270,7 +270,7 @@ TEST_CASE("cluster/client: an erasure names its client in the log, unless a key 
 
       const std::string failure = support::failure_of(run[3].wallets["a"].erase());
 
-      CHECK(support::has(failure, "clients_may_erase = false") != may_erase);
+      CHECK(support::has(failure, "set clients_may_erase") != may_erase);
       CHECK(client.ask<Audit>(run[3].wallets["a"]).get().empty() == may_erase);
       CHECK(origins == (may_erase ? run.c[3].system().address() : ""));
       origins.clear();

@@ -148,7 +148,8 @@ TEST_CASE("cluster/client: only client_secret and its predecessor admit a client
   CHECK(error_of(member.client({.secret = "old"})) == "");
   check_refused(member, {.secret = "wrong"}, "is not the client_secret");
   check_refused(member, {.secret = "member"}, "is not the client_secret");
-  check_refused(member, {}, "the client has no secret");
+  check_refused(member, {}, "without the option secret");
+  check_refused(member, {.insecure = true}, "the client has no secret");
   check_refused(member, {.name = "shop", .secret = "new"}, "the option name differs");
 }
 
@@ -160,9 +161,10 @@ TEST_CASE("cluster/client: a member with secret alone refuses all clients at onc
 }
 
 TEST_CASE("cluster/client: needless credentials are refused at once") {
-  const Member member({});
+  const Member member({.insecure = true});
 
-  CHECK(error_of(member.client({})) == "");
+  CHECK(error_of(member.client({.insecure = true})) == "");
+  check_refused(member, {}, "set insecure");
   check_refused(member, {.tls = tls_of("ours/web")}, "does not use TLS");
   check_refused(member, {.secret = "needless"}, "remove the secret of the client");
   CHECK(member.warns("the peer uses TLS"));
@@ -235,7 +237,7 @@ TEST_CASE("cluster/client: a seed that is down hides neither a member nor its re
   const auto down = support::free_addresses(1);
 
   CHECK(error_of(member.client({.seed_nodes = down})) == "");
-  check_refused(member, {.seed_nodes = down, .secret = "needless"}, "has no client_secret");
+  check_refused(member, {.seed_nodes = down, .secret = "wrong"}, "is not the client_secret");
 }
 
 TEST_CASE("cluster/client: with a start_timeout of 0, the constructor does not need the cluster") {

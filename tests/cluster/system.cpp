@@ -284,7 +284,8 @@ TEST_CASE("cluster/system: options that would have no effect are refused") {
                                        .config = casty::parse_config("[cluster]\nport = 26700\n")};
   CHECK_THROWS_WITH_AS(casty::clustered_actor_system{ignores},
                        "casty: bad_argument: these options ignore [cluster] of their "
-                       "configuration; begin with cluster_options_of(config)",
+                       "configuration; begin with cluster_options_of(config), and then set the "
+                       "options that differ",
                        casty::error);
   const casty::cluster_options long_zone{.name = "bank", .zone = std::string(257, 'z')};
   CHECK_THROWS_WITH_AS(casty::clustered_actor_system{long_zone},

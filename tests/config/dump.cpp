@@ -56,7 +56,6 @@ struct changer {
   void value(std::string_view, bool& field, const casty::detail::limits&) { field = !field; }
   void value(std::string_view key, std::uint32_t& field, const casty::detail::limits&) {
     field = key == "clients_max" ? field - 1 : field + 1;  // its default is the limit
-    field = key == "edition" ? 2027 : field;
   }
   void value(std::string_view key, double& field, const casty::detail::limits&) {
     field += key == "keep_keys_for_seconds" ? 1.125 : 0.125;

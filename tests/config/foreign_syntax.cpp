@@ -26,15 +26,12 @@ TEST_CASE("config/foreign_syntax: variables of shells and templates are detected
   }
 }
 
-TEST_CASE("config/foreign_syntax: a variable stays the value, and its warning does not show it") {
-  const casty::configuration config = parse_config("[cluster]\nsecret = '${KEY}'\n");
-
-  CHECK(config.cluster.secret == "${KEY}");
-  CHECK(
-      config.warnings ==
-      std::vector<std::string>{
-          "casty.toml:2:10: 'secret' in [cluster] seems to contain a variable, but casty does not "
-          "replace variables and uses the text as it is; write the value, or set it in the code"});
+TEST_CASE("config/foreign_syntax: a variable in a secret is an error that does not show it") {
+  CHECK_THROWS_WITH_AS(
+      (void)parse_config("[cluster]\nsecret = '${KEY}'\n"),
+      "casty.toml:2:10: 'secret' in [cluster] seems to contain a variable, but casty does not "
+      "replace variables and uses the text as it is; write the value, or set it in the code",
+      casty::config_error);
 }
 
 TEST_CASE("config/foreign_syntax: variables in arrays and tables give warnings") {
@@ -55,13 +52,11 @@ TEST_CASE("config/foreign_syntax: wildcards are translated, and regular expressi
   }
 }
 
-TEST_CASE("config/foreign_syntax: a name with a wildcard keeps its meaning, with a warning") {
-  const casty::configuration config = parse_config("[actors.'pump-*']\nmailbox.capacity = 3\n");
-
-  CHECK(casty::settings_for(config, "pump--").mailbox.capacity == 3U);
-  CHECK(config.warnings ==
-        std::vector<std::string>{"casty.toml:1:9: 'pump-*' is a regular expression; '*' and '?' "
-                                 "are not wildcards, so write \"pump-.*\""});
+TEST_CASE("config/foreign_syntax: a name with a wildcard is an error that names the expression") {
+  CHECK_THROWS_WITH_AS((void)parse_config("[actors.'pump-*']\nmailbox.capacity = 3\n"),
+                       "casty.toml:1:9: 'pump-*' is a regular expression; '*' and '?' are not "
+                       "wildcards, so write \"pump-.*\"",
+                       casty::config_error);
 }
 
 TEST_CASE("config/foreign_syntax: the error for a leading wildcard names the expression") {

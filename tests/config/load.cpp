@@ -10,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include <unistd.h>
+
 #include <doctest/doctest.h>
 
 #include "casty/testkit/test_system.hpp"
@@ -258,6 +260,21 @@ TEST_CASE("config/load: without a path, the nearest file above the working direc
   CHECK(load_config().system.name == "outer");
   std::filesystem::remove(directory.file("casty.toml"));
   CHECK(load_config() == configuration{});
+}
+
+TEST_CASE("config/load: the search refuses a file or a link of another user") {
+  const folder directory;
+  const std::string found = directory.file("casty.toml");
+  directory.put(directory.file("own.toml"), "system.name = 'found'\n");
+  SUBCASE("a file") { std::filesystem::copy_file(directory.file("own.toml"), found); }
+  SUBCASE("a link") { std::filesystem::create_symlink(directory.file("own.toml"), found); }
+  const working_directory at(directory.file(""));
+  CHECK(load_config().system.name == "found");
+
+  if (::lchown(found.c_str(), 65534, 65534) == 0 && ::geteuid() == 0) {  // only root may do that
+    CHECK_THROWS_WITH_AS((void)load_config(), doctest::Contains("pass its path"), config_error);
+    CHECK(load_config(found).system.name == "found");
+  }
 }
 
 TEST_CASE("config/load: an error in a discovered file names the file") {

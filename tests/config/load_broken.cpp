@@ -45,7 +45,7 @@ constexpr Broken broken[] = {
      "clients_may_erase, "
      "insecure, unreachable_timeout_seconds, address_map, seed_nodes, "
      "roles, version, "
-     "required_quorum, start_timeout_seconds, waits_for_started, started_after_seconds, "
+     "required_quorum, start_timeout_seconds, "
      "awaits_import, "
      "data_dir, storage, zone, profile, log, tls, gossip, "
      "heartbeat, failure_detector"},

@@ -95,7 +95,7 @@ class Requests(Case):
         self.assertEqual(api.call("/accounts/a%2Fb%2541%20%C3%A4/GetId?x"), (200, "a/b%41 ä"))
         self.assertEqual(api.call("/accounts/%FF%0D%0A/GetId"), (200, "\ufffd\r\n"))
         self.assertEqual(api.call("/accounts/a/b/GetId"), (200, "a/b"))
-        self.assertEqual(api.call("/accounts//a//GetId?x=/y"), (200, "/a/"))
+        self.assertEqual(api.call("/accounts/%2Fa%2F/GetId?x=/y"), (200, "/a/"))
         for path in ["/accounts/a/Hidden", "/accounts/GetId", "/", "/other/a/GetId", "*"]:
             self.assert_problem(api.call(path), 404)
         for each in ["", "%", "%g1", "x" * 1025]:

@@ -1,7 +1,7 @@
 // A node or a client with a gateway. It prints the port, and runs until a signal.
 //
 // usage: gateway_node CONFIG [client] [text] [books] [defaults] [token=FILE] [host=HOST]
-//                     [connections=N] [allow=HOST] [structured] [boards] [shelves] [steps=FIFO]
+//                     [connections=N] [allow=HOST] [boards] [shelves] [steps=FIFO]
 //                     [started] [prices] [waiters=TYPE] [tallies=exposed|hidden]
 #include "casty/http/gateway.hpp"
 
@@ -223,9 +223,7 @@ int serve(casty::actor_system& system, const casty::sharded_ref<Wait>& waiters,
                .int64_as_text = given.contains("text"),
                .connections_max = static_cast<std::uint32_t>(std::stoul(given["connections"])),
                .allowed_hosts = given.contains("allow") ? std::vector{given["allow"]}
-                                                        : std::vector<std::string>(),
-               .structured_keys = given.contains("structured"),
-               .is_strict = given.contains("strict")});
+                                                        : std::vector<std::string>()});
   api.expose<Deposit, GetId, Quote, Note, Repeat>(accounts);
   api.expose<Withdraw>(accounts, {.requires_key = true});
   api.expose<Wait>(waiters, {.is_event_sourced = false, .deadline = 3s});
@@ -240,7 +238,8 @@ int serve(casty::actor_system& system, const casty::sharded_ref<Wait>& waiters,
     expose_shelves(api);
   }
   if (given.contains("prices")) {
-    api.expose<SetPrice, SetStock>(casty::entity_type<Article>("articles"));
+    api.expose<SetPrice, SetStock>(casty::entity_type<Article>("articles"),
+                                   {.applies_defaults = true});
   }
   if (given.contains("tallies")) {
     const auto tallies = spawn_tallies(casty::node_of(system));

@@ -19,13 +19,8 @@ class Keys(unittest.TestCase):
     def deposit(self, key):
         return self.api.call("/accounts/a/Deposit", {"cents": 1}, key)
 
-    def test_by_default_parameters_belong_to_the_key(self):
-        self.start()
-        balances = [self.deposit(key)[1] for key in ["k", '"k"', '"k";v=1', '"k";v=1']]
-        self.assertEqual(balances, [1, 1, 2, 2])
-
     def test_a_structured_key_is_the_same_with_parameters(self):
-        self.start("structured")
+        self.start()
         self.assertEqual(self.deposit('"k')[0], 400)
         for key in ["k", '"k"', '"k";v=1']:
             self.assertEqual(self.deposit(key), (200, 1))

@@ -164,7 +164,7 @@ class Usual(Case):
 class Unusual(Case):
     def test_enums_times_and_containers(self):
         samples = [{name: value} for name, value in VALUES.items()]
-        for options, rounds in [([], 5 * ROUNDS), (["text"], ROUNDS), (["strict"], ROUNDS)]:
+        for options, rounds in [([], 5 * ROUNDS), (["text"], ROUNDS)]:
             self.start(*options)
             self.compare("/mirrors/{id}/Echo", samples, rounds, "values")
 

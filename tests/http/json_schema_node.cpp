@@ -1,6 +1,6 @@
 // A node whose gateway returns values of many types. It prints the port, and runs until a signal.
 //
-// usage: json_schema_node CONFIG [text | strict | clashes]
+// usage: json_schema_node CONFIG [text | clashes]
 #include "casty/http/gateway.hpp"
 
 #include <chrono>
@@ -82,8 +82,7 @@ casty::behavior<Mirror> mirror(const std::string& /*id*/) {
 int serve(const std::vector<std::string>& words) {
   casty::clustered_actor_system node(casty::cluster_options_of(casty::load_config(words.at(0))));
   const auto mirrors = node.spawn(casty::behaviors::sharded(mirror, {.num_shards = 1}), "mirrors");
-  casty::http_gateway api(
-      node, {.int64_as_text = words.back() == "text", .is_strict = words.back() == "strict"});
+  casty::http_gateway api(node, {.int64_as_text = words.back() == "text"});
   api.expose<Echo, Drop, Store>(mirrors, {.is_event_sourced = false});
   if (words.back() == "clashes") {
     clashing::expose(api);

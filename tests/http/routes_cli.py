@@ -219,21 +219,8 @@ class Doubts(Case):
     def quote(self, api, speed):
         return api.call("/accounts/a/Quote", {"order": {**ORDER, "speed": speed}})
 
-    def test_without_is_strict_each_doubt_is_accepted_and_logged_once(self):
+    def test_numbers_without_a_name_and_empty_segments_are_refused(self):
         api = self.start(next(hosts))
-        for _ in range(2):
-            self.assertEqual(self.quote(api, 200)[0], 200)
-            self.assertEqual(api.call("/accounts/a//GetId"), (200, "a/"))
-        self.assertEqual(api.call("/accounts/a/b/Deposit", {"cents": "1.000"})[0], 400)
-
-        wait_until("the warnings", lambda: "empty segment" in api.log.read_text())
-        warnings = [each for each in api.log.read_text().splitlines() if "is_strict" in each]
-        self.assertEqual(len(warnings), 2, warnings)
-        self.assertIn("Everything.speed", warnings[0])
-        self.assertIn("/accounts/{id}/GetId", warnings[1])
-
-    def test_is_strict_refuses_numbers_without_a_name_and_empty_segments(self):
-        api = self.start(next(hosts), "strict")
         self.assert_problem(self.quote(api, 200), 400, pointer="/order/speed")
         self.assertEqual(self.quote(api, "express")[0], 200)
         for path in ["a//GetId", "/a/GetId", "a//b/GetId"]:
@@ -241,15 +228,8 @@ class Doubts(Case):
         self.assertEqual(api.call("/accounts/a/b/GetId"), (200, "a/b"))
         self.assertEqual(api.call("/accounts/a%2F/GetId"), (200, "a/"))
 
-    def test_the_edition_is_strict_and_applies_defaults(self):
-        api = self.start(next(hosts), "books", more="[system]\nedition = 2027")
-        self.assert_problem(self.quote(api, 200), 400, pointer="/order/speed")
-        self.assertEqual(api.call("/books/a/Bid", {"price": 1})[0], 200)
-        for key in ['"k"', '"k";v=1']:
-            self.assertEqual(api.call("/accounts/a/Deposit", {"cents": 1}, key), (200, 1))
-
     def test_a_write_whose_omitted_field_is_zero_gets_a_warning(self):
-        api = self.start(next(hosts), "prices", more="[system]\nedition = 2027")
+        api = self.start(next(hosts), "prices")
         wait_until("the warning", lambda: "callers may omit" in api.log.read_text())
         warnings = [each for each in api.log.read_text().splitlines() if "may omit" in each]
         self.assertEqual(len(warnings), 1, warnings)

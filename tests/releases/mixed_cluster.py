@@ -229,6 +229,7 @@ class Cluster:
             "cluster.advertise": address,
             "cluster.secret": "only for these tests",
             "cluster.client_secret": "only for clients",
+            "cluster.clients_may_erase": True,
             **self.keys,
         }
         if self.setup.log == "raft":

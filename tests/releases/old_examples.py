@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Compiles the unchanged examples of the last release with today's library, and runs them.
+"""Compiles the examples of the last release with today's library, and runs them.
+
+They get only the upgrade steps that the changelog lists for them.
 
 usage: old_examples.py BUILD_FOLDER FOLDER_OF_POSTGRESQL COMPILER...
 
@@ -34,6 +36,10 @@ TUTORIAL = {
     "node": [],
     "service": [],
 }
+# The code that the upgrade steps remove.
+REMOVED = re.compile(
+    r",\s*\.edition = 2027|\w+\.(edition|waits_for_started|safe_defaults\.\w+) = \w+;"
+)
 
 
 def extract(commit):
@@ -43,6 +49,8 @@ def extract(commit):
     folder.mkdir(parents=True)
     run(["git", "-C", ROOT, "archive", "-o", folder / "source.tar", commit])
     run(["tar", "-xf", "source.tar"], cwd=folder)
+    for each in folder.glob("examples/**/*.?pp"):
+        each.write_text(REMOVED.sub("", each.read_text()))
     return folder
 
 

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <regex>
 #include <set>
 #include <string>
 #include <vector>
@@ -266,11 +267,13 @@ std::string replaced(std::string text, const std::string& from, const std::strin
 TEST_CASE("releases/stored_data: the reference of each release loads") {
   const auto files = releases::stored_files("reference.toml");
   CHECK(files.size() >= 6);
+  const std::regex removed_keys(
+      R"(\n(\[system.safe_defaults\]|(waits_for_started|started_after_seconds) = .*))");
   for (const std::filesystem::path& path : files) {
     INFO(path.string());
     // The first one needs an upgrade step, and has a key of the Python library without an effect.
     const bool is_first = path.parent_path().filename() == "1bf866f";
-    const std::string text = support::folder::text_of(path);
+    const std::string text = std::regex_replace(support::folder::text_of(path), removed_keys, "");
 
     const casty::configuration loaded = casty::parse_config(
         is_first ? replaced(text, "unreachable_seconds", "unreachable_timeout_seconds") : text);

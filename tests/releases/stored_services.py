@@ -26,13 +26,12 @@ COUNT = 41  # of the distributed counter
 class Meters(Service):
     """One node, in a SQLite file or on a PostgreSQL server."""
 
-    def __init__(self, test, server, keys, version):
-        """Without the edition, the program names the places that the edition chooses."""
-        self.has_edition = "system.edition" in keys
+    def __init__(self, test, server, keys, version, has_defaults):
+        """With `has_defaults`, the program names neither its data_dir nor its data's journal."""
         storage = "sqlite:bank.db"
         if server:
             storage = f"postgresql:///postgres?user=casty&host={server.folder.name}"
-        is_derived = self.has_edition and not server
+        is_derived = has_defaults and not server
         keys = {
             "cluster.storage": storage,
             "cluster.data_dir": None if is_derived else "bank.db.cluster",
@@ -40,7 +39,7 @@ class Meters(Service):
             **keys,
         }
         super().__init__(test, "replicated", keys=keys, stored_address="127.10.0.1:25520")
-        self.arguments = ["default_data"] if self.has_edition else []
+        self.arguments = ["default_data"] if has_defaults else []
         self.applied = []
 
     def await_applied(self, count):
@@ -80,7 +79,7 @@ def stored_position(meters, server):
 def record(test, keys, folder):
     """For record.py: stores a node in SQLite, and one in PostgreSQL."""
     for name, server in (("sqlite_service", None), ("postgres_service", test.postgres())):
-        meters = Meters(test, server, keys, "1").start()
+        meters = Meters(test, server, keys, "1", bool(keys)).start()
         for each in METERS:
             meters.ask(f"measure {each} first other")
         meters.ask(f"count {COUNT}")
@@ -107,11 +106,11 @@ def record(test, keys, folder):
 
 
 class StoredServices(MeterTest):
-    def restore(self, files, keys):
+    def restore(self, files, has_defaults):
         server = self.postgres() if (files / "service.sql").exists() else None
         if server:
             run(server.client("--set=ON_ERROR_STOP=1", "-f", files / "service.sql"))
-        meters = Meters(self, server, keys, "3")
+        meters = Meters(self, server, {}, "3", has_defaults)
         shutil.copytree(files, meters.folders[0], dirs_exist_ok=True)
         return meters
 
@@ -137,8 +136,8 @@ class StoredServices(MeterTest):
             self.assertEqual(meters.ask(f"sum {each}"), [str(READINGS)])
             self.assertEqual(meters.ask(f"measure {each} second other"), [str(2 * READINGS)])
             self.assertEqual(meters.ask(f"measure {each} first other"), [str(READINGS)])
-            if is_written_with_edition and meters.has_edition:
-                self.assertIn("key_reused", meters.reply(f"measure {each} first third"))
+            other_ref = meters.reply(f"measure {each} first third")
+            self.assertEqual("key_reused" in other_ref, is_written_with_edition, other_ref)
         self.assertEqual(meters.ask("count 1"), [str(COUNT + 1)])
         self.assertEqual(meters.ask("local local.db"), [str(2 * READINGS)])
 
@@ -147,19 +146,18 @@ class StoredServices(MeterTest):
             files = self.folder / str(number)
             unpack(archive, files)
             history = json.loads((files / "history.json").read_text())
-            # A program may give up the edition, if it names the places of its data.
-            for keys in [history["keys"], {}] if history["keys"] else [{}]:
-                with self.subTest(str(archive.relative_to(HERE)), keys=keys):
-                    meters = self.restore(files, keys)
-                    try:
-                        self.check_names(meters)
-                        meters.start()
+            has_edition = "system.edition" in history["keys"]
+            with self.subTest(str(archive.relative_to(HERE))):
+                meters = self.restore(files, has_edition)
+                try:
+                    self.check_names(meters)
+                    meters.start()
 
-                        self.assertEqual(meters.json("status")["cluster_id"], history["cluster_id"])
-                        self.check_walk(meters, history["passed"])
-                        self.check_data_and_write(meters, bool(history["keys"]))
-                    finally:
-                        meters.kill()
+                    self.assertEqual(meters.json("status")["cluster_id"], history["cluster_id"])
+                    self.check_walk(meters, history["passed"])
+                    self.check_data_and_write(meters, has_edition)
+                finally:
+                    meters.kill()
 
     def test_a_node_continues_the_sqlite_file_of_each_release(self):
         self.continue_each("sqlite_service")

@@ -104,7 +104,6 @@ void serve(bool is_hosted, const std::string& host, const std::string& port,
   if (is_hosted) {
     options.storage = storage;
   } else {
-    options.waits_for_started = true;
   }
   casty::clustered_actor_system node(options);
   const casty::sharded_ref<Counter> shards =

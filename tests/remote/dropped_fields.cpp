@@ -25,6 +25,18 @@ struct NewCharge {
   bool is_dry_run = false;
   std::string note = "none";
 };
+struct OldQuote {
+  int cents = 0;
+};
+struct NewQuote {
+  int cents = 0;
+  bool is_estimate = false;
+};
+template <class Quote>
+struct GetQuote {
+  bool wants_estimate = false;
+  casty::reply_to<Quote> reply_to;
+};
 struct OldWallet : casty::protocol<OldCharge> {};
 struct NewWallet : casty::protocol<NewCharge> {};
 struct Charged {};
@@ -46,6 +58,18 @@ struct casty::schema<dropped_fields_test::OldWallet> {
 template <>
 struct casty::schema<dropped_fields_test::NewWallet> {
   static constexpr std::string_view name = "Wallet";
+};
+template <>
+struct casty::schema<dropped_fields_test::OldQuote> {
+  static constexpr std::string_view name = "Quote";
+};
+template <>
+struct casty::schema<dropped_fields_test::NewQuote> {
+  static constexpr std::string_view name = "Quote";
+};
+template <class Quote>
+struct casty::schema<dropped_fields_test::GetQuote<Quote>> {
+  static constexpr std::string_view name = "GetQuote";
 };
 // In two real builds, these are one type.
 template <>
@@ -87,11 +111,10 @@ struct outcomes {
 
 // Only node 0 is updated.
 struct Update {
-  void run(std::uint32_t edition, const std::function<void(simulation::cluster&)>& scenario) {
+  void run(const std::function<void(simulation::cluster&)>& scenario) {
     simulation::options options = support::three_founders(1);
     options.length = {};
     options.node.storage = "sqlite:events";
-    options.node.edition = edition;
     const auto start = [](simulation::node& node) {
       node.number() == 0 || node.version() == "2" ? host_wallets<NewWallet, NewCharge>(node)
                                                   : host_wallets<OldWallet, OldCharge>(node);
@@ -117,19 +140,8 @@ struct Update {
   support::recorded_log log;
 };
 
-TEST_CASE_FIXTURE(Update, "remote/dropped_fields: without the edition, a lost value warns once") {
-  run(0, [this](simulation::cluster& c) {
-    CHECK(charge_all(c, "usual", false).charged == wallet_count);
-    CHECK(log.count("another node drops a field") == 0);
-
-    CHECK(charge_all(c, "dry", true).charged > 0);
-
-    CHECK(log.count("another node drops a field") == 1);
-  });
-}
-
-TEST_CASE_FIXTURE(Update, "remote/dropped_fields: the edition refuses it until all are updated") {
-  run(2027, [this](simulation::cluster& c) {
+TEST_CASE_FIXTURE(Update, "remote/dropped_fields: a set field is refused until all are updated") {
+  run([this](simulation::cluster& c) {
     const outcomes first = charge_all(c, "dry", true);
 
     CHECK(first.charged == 0);
@@ -146,6 +158,22 @@ TEST_CASE_FIXTURE(Update, "remote/dropped_fields: the edition refuses it until a
     const outcomes second = charge_all(c, "dry", true);
     CHECK(second.charged == 0);
     CHECK(second.refused == 0);
+  });
+}
+
+TEST_CASE("remote/dropped_fields: an ask fails if its asker lacks a field that the reply has set") {
+  const auto start = [](simulation::node& node) {
+    const auto quote = [](const GetQuote<NewQuote>& m) { return NewQuote{5, m.wants_estimate}; };
+    (void)node.system().spawn(behaviors::receive<GetQuote<NewQuote>>(quote), "prices");
+  };
+  (void)simulation::run({.nodes = 2, .length = {}}, start, [](simulation::cluster& c) {
+    using OldGetQuote = GetQuote<OldQuote>;
+    const auto prices = c[0].system().lookup<OldGetQuote>("/user/prices", c[1].address()).get();
+
+    const auto estimate = c[0].system().ask<OldGetQuote>(prices, true).wait();
+
+    CHECK(estimate.error() == casty::errc::schema_mismatch);
+    CHECK(c[0].system().ask<OldGetQuote>(prices, false).get().cents == 5);
   });
 }
 

@@ -249,8 +249,8 @@ TEST_CASE("remote/node: a message with another schema is refused, and others are
   local_counter.tell(Add{5});
   const auto remote_counter =
       local_node.lookup<OtherCounter>("/user/counter", address_of(1)).wait().value();
-  remote_counter.tell(OtherAdd{1, true});
-  remote_counter.tell(OtherAdd{2, true});
+  remote_counter.tell(OtherAdd{1, false});
+  remote_counter.tell(OtherAdd{2, false});
   CHECK(local_node.ask<OtherKeep>(remote_counter).wait().error() == errc::schema_mismatch);
   CHECK(local_node.ask<GetSum>(remote_counter).wait().value() == 5);
   REQUIRE(local_mismatches.events.size() == 2);

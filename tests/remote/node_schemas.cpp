@@ -93,7 +93,7 @@ casty::actor_ref<Protocol> find_shop(const support::cluster_world& world) {
 TEST_CASE("remote/node: an older node skips added fields, and the asker defaults its reply") {
   const support::cluster_world world(1);
   world[1].spawn(old_shop(), "shop");
-  const std::vector<NewLine> lines{{1, "USD"}, {2, "CHF"}};
+  const std::vector<NewLine> lines{{1}, {2}};
 
   const auto reply = world[0].ask<NewOrder>(find_shop<NewOrder>(world), lines).get();
 

@@ -11,9 +11,17 @@ namespace {
 using namespace support::replicated;
 using simulation::address_of;
 
+// The other nodes have no files of the type.
+void spawn_on_three(spawned_lists& lists) {
+  for (unsigned each = 3; each < lists.c->size(); ++each) {
+    (*lists.c)[each].system().started();
+  }
+  lists.spawn({0, 1, 2});
+}
+
 // Each death is noticed before the next one.
 void kill_two_hosts(spawned_lists& lists) {
-  lists.spawn({0, 1, 2});
+  spawn_on_three(lists);
   REQUIRE(lists.append(0, 1).empty());
   for (const unsigned each : {1U, 2U}) {
     lists.kill({each});
@@ -101,7 +109,7 @@ TEST_CASE("replication/host_rules: a new host counts only when two earlier ones 
 
 TEST_CASE("replication/host_rules: hosts that always get new addresses do not pile up") {
   with_spawned_lists(7, with_outside_log(), [](spawned_lists& lists) {
-    lists.spawn({0, 1, 2});
+    spawn_on_three(lists);
     for (unsigned each = 0; each < 4; ++each) {
       lists.kill({each});
       lists.wait(15);

@@ -4,7 +4,6 @@
 
 #include <doctest/doctest.h>
 
-#include "casty/config/load.hpp"
 #include "simulation/run_state.hpp"
 #include "support/spawned_lists.hpp"
 
@@ -13,14 +12,7 @@ namespace {
 using namespace support::replicated;
 using simulation::address_of;
 
-casty::cluster_options founders_with(const std::string& keys = "") {
-  const casty::cluster_options given =
-      casty::cluster_options_of(casty::parse_config("[cluster]\n" + keys));
-  casty::cluster_options node = support::three_founders(1).node;
-  node.waits_for_started = given.waits_for_started;
-  node.started_after = given.started_after;
-  return node;
-}
+casty::cluster_options founders() { return support::three_founders(1).node; }
 
 // Only node 0 has data. In the next cluster, it is silent while the others spawn the type.
 void restart_with_late_file(spawned_lists& lists) {
@@ -33,8 +25,8 @@ void restart_with_late_file(spawned_lists& lists) {
   lists.spawn({1, 2});
 }
 
-TEST_CASE("replication/promotion: with waits_for_started, silence never counts as an answer") {
-  with_spawned_lists(3, founders_with("waits_for_started = true"), [](spawned_lists& lists) {
+TEST_CASE("replication/promotion: silence never counts as an answer") {
+  with_spawned_lists(3, founders(), [](spawned_lists& lists) {
     restart_with_late_file(lists);
     lists.wait(120);
     CHECK(support::error_text(lists.read(1)).find("called started()") != std::string::npos);
@@ -48,7 +40,7 @@ TEST_CASE("replication/promotion: with waits_for_started, silence never counts a
 }
 
 TEST_CASE("replication/promotion: a node that dies without an answer is awaited until forget") {
-  with_spawned_lists(3, founders_with(), [](spawned_lists& lists) {
+  with_spawned_lists(3, founders(), [](spawned_lists& lists) {
     restart_with_late_file(lists);
     lists.kill({0});
     lists.wait(120);
@@ -61,33 +53,16 @@ TEST_CASE("replication/promotion: a node that dies without an answer is awaited 
 }
 
 TEST_CASE("replication/promotion: a late file replaces a history that has no events") {
-  with_spawned_lists(3, founders_with("started_after_seconds = 20"), [](spawned_lists& lists) {
+  with_spawned_lists(3, founders(), [](spawned_lists& lists) {
     restart_with_late_file(lists);
     CHECK_FALSE(lists.read(1));
-    lists.wait(12);
+    (*lists.c)[0].system().started();  // too early
     CHECK(lists.read(1)->empty());
 
     lists.spawn({0});
 
     CHECK(*lists.read(1) == numbers{1});
     CHECK(lists.shows(1, R"("histories":[])"));
-  });
-}
-
-TEST_CASE("replication/promotion: a type that begins empty by the timer names waits_for_started") {
-  int warnings = 0;
-  casty::cluster_options options = founders_with("started_after_seconds = 20");
-  options.log = casty::log_level::warning;
-  options.log_to = [&](const casty::log_line& line) {
-    warnings += line.text.ends_with("set waits_for_started") ? 1 : 0;
-  };
-  with_spawned_lists(3, options, [&](spawned_lists& lists) {
-    restart_with_late_file(lists);
-    warnings = 0;
-
-    lists.wait(20);
-
-    CHECK(warnings != 0);
   });
 }
 
@@ -113,7 +88,8 @@ TEST_CASE("replication/promotion: a lone copy waits only once for the absent one
 
 void fork_list(spawned_lists& lists) {
   restart_with_late_file(lists);
-  lists.wait(60);
+  (*lists.c)[0].system().started();  // too early
+  lists.wait(10);
   REQUIRE(lists.append(1, 2).empty());
   lists.spawn({0});
   REQUIRE(lists.histories.size() == 1);
@@ -121,7 +97,7 @@ void fork_list(spawned_lists& lists) {
 }
 
 TEST_CASE("replication/promotion: an operator switches between two histories, and deletes one") {
-  with_spawned_lists(3, founders_with(), [](spawned_lists& lists) {
+  with_spawned_lists(3, founders(), [](spawned_lists& lists) {
     fork_list(lists);
     const std::string older = std::to_string(*lists.histories.begin());
     CHECK(lists.shows(2, "recover lists --keep " + older));
@@ -141,7 +117,7 @@ TEST_CASE("replication/promotion: an operator switches between two histories, an
 
 TEST_CASE(
     "replication/promotion: a fork, and the choice of the running history, outlast restarts") {
-  with_spawned_lists(3, founders_with(), [](spawned_lists& lists) {
+  with_spawned_lists(3, founders(), [](spawned_lists& lists) {
     fork_list(lists);
     lists.kill({0, 1, 2});
     lists.spawn({0, 1, 2});
@@ -159,7 +135,7 @@ TEST_CASE(
 // The paused node wakes up as a former owner, just before the survivors form a new cluster.
 TEST_CASE("replication/promotion: a new cluster continues with the newest copy in memory") {
   for (std::int64_t tenths = 0; tenths < 20; tenths += 2) {
-    with_spawned_lists(3, founders_with(), [tenths](spawned_lists& lists) {
+    with_spawned_lists(3, founders(), [tenths](spawned_lists& lists) {
       simulation::cluster& c = *lists.c;
       lists.seen.program.is_durable = false;
       lists.spawn({0, 1, 2});

@@ -78,8 +78,7 @@ TEST_CASE("replication/replicator: take-over ends the wait for seeds, also for l
 
 TEST_CASE("replication/replicator: the wait for a removed node survives a restart of all") {
   const casty::cluster_options node{.seed_nodes = support::three_founders(1).node.seed_nodes,
-                                    .data_dir = "d",
-                                    .waits_for_started = true};
+                                    .data_dir = "d"};
   with_spawned_lists(4, node, [](spawned_lists& lists) {
     lists.wait(5);
     lists.kill({3});  // before it has said whether it has data

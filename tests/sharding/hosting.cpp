@@ -175,6 +175,7 @@ TEST_CASE("sharding/hosting: a busy entity writes its commands together") {
 
 TEST_CASE("sharding/hosting: a client opens a type at its first asks, and keeps their order") {
   till_cluster t;
+  t.options.node.clients_may_erase = true;
   t.run([&](cluster& c) {
     constexpr casty::entity_type<Till> misspelled("tils");
     std::vector<casty::future<Verdict>> replies;

@@ -52,7 +52,9 @@ TEST_CASE("sharding/named_types: a request is not sent after its deadline has pa
 }
 
 TEST_CASE("sharding/named_types: a first erasure waits until its own deadline") {
-  till_cluster().run([](cluster& c) {
+  till_cluster t;
+  t.options.node.clients_may_erase = true;
+  t.run([](cluster& c) {
     (void)c[0].system().ask<Book>(tills["a"], Order{.id = 1, .cents = 1}).get();
     stop_members_for(c, 25s);
 

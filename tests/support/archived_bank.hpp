@@ -77,7 +77,6 @@ struct bank_plan {
   std::function<void(simulation::node&, const casty::journal&)> add_actors = {};
   std::function<void(simulation::node&)> prepare = {};
   bool is_hosted = false;  // such accounts cannot be pinned, and are not remembered
-  casty::safe_defaults safe_defaults = {};
 };
 
 /// The times count the beginnings and ends of all writes.
@@ -228,7 +227,6 @@ inline simulation::report with_bank(const bank_plan& plan,
   options.seed = plan.seed;
   options.node.name = plan.system;
   options.node.awaits_import = plan.awaits_import;
-  options.node.safe_defaults = plan.safe_defaults;
   options.node.data_dir = plan.seed % 2 == 0 ? "data" : "";
   return simulation::run<bank_state>(options, std::bind_front(start_bank, plan),
                                      [&](simulation::cluster& c, bank_state& state) {

@@ -27,8 +27,8 @@ casty::simulation::report run_any_day(std::uint64_t seed);
 
 /// Hung attempts give up their slots, but no more than `abandoned_max` of them.
 void run_hung_attempts(std::uint32_t abandoned_max);
-/// The edition needs no option for that.
-void run_hung_attempts_with_edition();
+/// That needs no option.
+void run_hung_attempts_by_default();
 /// `run_until_signal` returns true although a performer hangs. Such a node never frees its memory.
 void run_stop_with_hung_attempt();
 

@@ -20,9 +20,8 @@ using namespace std::chrono_literals;
 // A node with one slot, whose performer blocks until `release`.
 class hanging_node {
  public:
-  explicit hanging_node(std::uint32_t abandoned_max, std::uint32_t edition = 0)
-      : system_(casty::cluster_options{
-            .workers = 1, .log = casty::log_level::off, .edition = edition}) {
+  explicit hanging_node(std::uint32_t abandoned_max)
+      : system_(casty::cluster_options{.workers = 1, .log = casty::log_level::off}) {
     outside_.options = {.at_once = 1, .timeout = 20ms, .abandoned_max = abandoned_max};
     outside_.dig = [shared = gate_](const tills::Dig& /*call*/, const std::string& /*key*/) {
       std::unique_lock lock(shared->mutex);
@@ -31,9 +30,7 @@ class hanging_node {
     };
     (void)tills::host_tills(system_, outside_,
                             {.num_shards = 1, .journal = casty::in_memory_journal()});
-    if (edition != 0) {
-      system_.started();
-    }
+    system_.started();
   }
   hanging_node(const hanging_node&) = delete;
   hanging_node& operator=(const hanging_node&) = delete;
@@ -104,9 +101,9 @@ void run_hung_attempts(std::uint32_t abandoned_max) {
   require_rule(node.reaches(are_all_answered), "a call has exactly one outcome");
 }
 
-void run_hung_attempts_with_edition() {
+void run_hung_attempts_by_default() {
   constexpr std::uint32_t calls = 5;
-  hanging_node node(0, 2027);
+  hanging_node node(casty::call_options().abandoned_max);
   for (std::uint32_t count = 0; count < calls; ++count) {
     node.call();
   }

@@ -318,6 +318,7 @@ run_settings::run_settings(std::uint64_t seed, unsigned members, unsigned client
       has_admission(keeps_admission(seed)) {
   options.length = {};
   options.clients = clients;
+  options.node.clients_may_erase = true;
   options.client.seed_nodes = options.node.seed_nodes;
 }
 

@@ -46,13 +46,14 @@ inline void fork_history(promise_run& run) {
   run.accepts_loss = true;
   run.drawn.set_founders(3);
   run.start(0, duration::max());
+  run.c[0].system().started();
   for (unsigned each = run.one_in(2) ? 2 : 4; each != 0; --each) {
     run.start(each);
   }
   const machines others = without(run.running(), 0);
   const bool writes = !run.one_in(3);
-  run.check("rule 2: a member that never spawns does not block a type",
-            holds_within(run, run.drawn.options.node.started_after + duration(20s),
+  run.check("rule 2: a member that has called started() does not block a type",
+            holds_within(run, 30s,
                          writes ? all_reply(run, others) : all_reply(run, others, std::nullopt)));
   run.c.run_for(1s);
   const auto newer = std::exchange(run.seen.observed, {});
@@ -82,14 +83,12 @@ inline void fork_history(promise_run& run) {
             side_histories(run).empty() && has_events(run, newer));
 }
 
-/// Rule 3, after the exception of rule 2 was wrong.
+/// Rule 3, after a node has called `started` too early.
 inline simulation::report run_forks(std::uint64_t seed) {
   drawn_settings drawn(seed);
   drawn.hosts = 1;
   drawn.options.node.agreed_log = {};
   drawn.options.node.data_dir.clear();
-  drawn.options.node.waits_for_started = false;
-  drawn.options.node.started_after = drawn.one_of({6s, 60s});
   drawn.set_founders(1);
   drawn.program.is_durable = true;
   drawn.program.has_clients = false;

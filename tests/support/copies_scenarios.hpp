@@ -100,18 +100,15 @@ inline simulation::report run_lost_disk(std::uint64_t seed) {
   });
 }
 
-/// Starts `hosts` nodes. Those with data spawn late or open their files late, but never so late
-/// that the exception of rule 2 applies.
+/// Starts `hosts` nodes. Those with data spawn late or open their files late.
 inline void start_with_late_files(promise_run& run, unsigned hosts) {
   const casty::cluster_options& options = run.drawn.options.node;
   const duration limit = run.one_in(6) ? 55s : 8s;
   const bool opens_late = options.data_dir.empty() && run.one_in(3);
-  const duration spawn_limit =
-      options.waits_for_started ? limit : std::min(limit, options.started_after - duration(2s));
   machines opening;
   for (unsigned each = 0; each < hosts; ++each) {
     const bool has_file = replicated::store_of(run.c, run.seen, each) != nullptr;
-    run.start(each, has_file && !opens_late ? run.up_to(spawn_limit) : duration());
+    run.start(each, has_file && !opens_late ? run.up_to(limit) : duration());
     if (has_file && opens_late) {
       run.note(each, "has a hung disk");
       run.c[each].set_disk_delay(duration::max());

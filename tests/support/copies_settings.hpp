@@ -27,8 +27,6 @@ class drawn_settings {
     node.workers = one_of({1U, 2U});
     node.data_dir = one_in(4) ? "data" : "";
     node.profile = one_in(5) ? casty::cluster_profile::fast : casty::cluster_profile::standard;
-    node.waits_for_started = one_in(3);
-    node.started_after = scaled(node.started_after);
     node.unreachable_timeout = scaled(node.unreachable_timeout);
     if (one_in(4)) {
       use_outside_log();
@@ -79,9 +77,7 @@ class drawn_settings {
         << " seeds, data_dir '" << node.data_dir << "', replicas " << *program.replication.replicas
         << (program.replication.min_acks ? ", min_acks 1" : "")
         << (node.profile == casty::cluster_profile::fast ? ", fast" : "")
-        << (program.is_hosted ? ", hosted lists" : "")
-        << (node.waits_for_started ? ", waits_for_started" : "") << ", started_after "
-        << seconds(node.started_after) << ", unreachable_timeout "
+        << (program.is_hosted ? ", hosted lists" : "") << ", unreachable_timeout "
         << seconds(node.unreachable_timeout) << ", ack_timeout "
         << seconds(*program.replication.ack_timeout);
     return out.str();

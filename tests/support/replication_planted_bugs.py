@@ -94,7 +94,8 @@ BUGS = {
         ("settings.wants_floor && eligible", "!BUG && settings.wants_floor && eligible"),
     ],
     "a shard without a list waits for no answer": [
-        ("if (!has_list && !each.counts", "if (!BUG && !has_list && !each.counts"),
+        ("    if (!has_list) {\n      return promotion_step{.reason = \"no present",
+         "    if (!BUG && !has_list) {\n      return promotion_step{.reason = \"no present"),
     ],
     "a second history is erased": [
         ("if (!is_other_history(state_, other))", "if (BUG || !is_other_history(state_, other))"),

@@ -46,7 +46,7 @@ class shard_process final : public simulated_shard::parent {
                        },
                    .write_record = [](const std::string&, const std::optional<std::string>&) {}}),
         copies_(casty::logger(nullptr), clock_, services_, {}),
-        journals_(casty::logger(nullptr), clock_, services_),
+        journals_(clock_, services_),
         table_(casty::logger(nullptr), clock_, {}, services_, copies_, journals_) {
     services_.attach(table_);
     for (std::uint32_t each = 0; each < world.habits.shards; ++each) {

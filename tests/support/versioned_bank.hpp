@@ -120,7 +120,8 @@ casty::behavior<typename Version::Account> account(
             }
             on_deposit(command.cents);
             const Event event = Version::event_of(command);
-            command.reply_to.tell(Version::receipt_of(Version::after(state, event)));
+            // An older asker would fail for a new field that does not have its default.
+            command.reply_to.tell({.balance = Version::after(state, event).balance});
             return casty::behaviors::persisted(event);
           }),
       .snapshots = snapshots});

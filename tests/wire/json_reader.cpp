@@ -102,7 +102,6 @@ TEST_CASE("wire/json_reader: a time is rounded down to the unit of its field") {
         R"("1969-12-31T23:59:59Z")");
   CHECK(read_as<Instant>(R"("2017-01-01T00:59:60.5+01:00")") ==
         R"("2016-12-31T23:59:59.999999999Z")");
-  CHECK(read_as<chrono::sys_days>(R"("2027-01-31T23:00:00Z")") == R"("2027-01-31T00:00:00Z")");
   CHECK(read_as<chrono::sys_days>(R"("2027-01-31")") == R"("2027-01-31T00:00:00Z")");
 }
 
@@ -135,12 +134,13 @@ TEST_CASE("wire/json_reader: null is an empty container, unless an optional hold
   CHECK(read_as<std::optional<std::vector<std::int64_t>>>("null") == "null");
 }
 
-TEST_CASE("wire/json_reader: each enumerator and each set of flags can be sent") {
-  CHECK(read_as<std::vector<Currency>>(R"([-1,"cad",840])") == R"([-1,"cad",840])");
-  CHECK(read_as<Currency>(R"("usd")").ends_with("outside 0 to 127 as its number"));
-  CHECK(read_as<Wide>(R"("9223372036854775807")") == "9223372036854775807");
-  CHECK(read_as<std::vector<Rights>>("[0,1,11,129]") == R"([0,"read",11,129])");
-  CHECK(read_as<Mode>("3") == "3");
+TEST_CASE("wire/json_reader: a number that may be an enumerator needs names_only = false") {
+  CHECK(read_as<Currency>("-1").ends_with("names_only = false"));
+  CHECK(read_as<Wide>(R"("9223372036854775807")").ends_with("names_only = false"));
+  CHECK(read_as<Rights>("11").ends_with("names_only = false"));
+  CHECK(read_as<Mode>("3").ends_with("names_only = false"));
+  CHECK(read_as<Numbered>("999") == "999");
+  CHECK(read_as<Numbered>(R"("last")").ends_with("outside 0 to 127 as its number"));
   CHECK(read_as<std::vector<Box<int>::Kind>>(R"(["flat","tall"])") == R"(["flat","tall"])");
 }
 
@@ -157,26 +157,12 @@ struct Booking {
   std::optional<Numbered> code;
 };
 
-wire::request_bytes read_booking(std::string_view json, bool is_strict) {
-  return wire::read_request(*wire::detail::forms_of<Booking>().root(), json,
-                            wire::omitted_fields::empty, is_strict);
-}
-
-TEST_CASE(
-    "wire/json_reader: a doubtful value is reported once by its field, or refused if strict") {
-  using doubts = std::vector<wire::doubtful_field>;
-  const char* const numbers = R"({"currencies":[840,-1]})";
-  const char* const local_midnight = R"({"currencies":[],"day":"2027-01-31T00:00:00+01:00"})";
-  const char* const clear =
-      R"({"currencies":["cad"],"day":"2027-01-31T01:00:00+01:00","code":999})";
-
-  CHECK(read_booking(numbers, false).doubtful == doubts{{"Booking.currencies", true, "840"}});
-  CHECK(read_booking(local_midnight, false).doubtful ==
-        doubts{{"Booking.day", false, "2027-01-31T00:00:00+01:00"}});
-  CHECK(read_booking(clear, false).doubtful.empty());
-  CHECK_THROWS_AS((void)read_booking(numbers, true), casty::json_error);
-  CHECK_THROWS_AS((void)read_booking(local_midnight, true), casty::json_error);
-  CHECK_NOTHROW((void)read_booking(clear, true));
+TEST_CASE("wire/json_reader: a request must not have a day with a time, or a number without name") {
+  CHECK(read_as<Booking>(R"({"currencies":[840]})").ends_with("names_only = false"));
+  CHECK(read_as<Booking>(R"({"currencies":[],"day":"2027-01-31T00:00:00+01:00"})")
+            .ends_with("send a date such as 2027-01-31"));
+  CHECK(read_as<Booking>(R"({"currencies":["cad"],"day":"2027-01-31T01:00:00+01:00","code":999})")
+            .ends_with(R"("code":999})"));
 }
 
 namespace {
@@ -200,7 +186,7 @@ TEST_CASE("wire/json_reader: an enum without an operator has flags only if its v
   CHECK(read_as<Side>("0") == ": expected one of: buy, sell");
   CHECK(read_as<Side>("3") == ": expected one of: buy, sell");
   CHECK(read_as<Stage>("3") == ": expected one of: open, paid, packed, sent, lost");
-  CHECK(read_as<std::vector<Days>>("[6,7]") == R"([6,"all"])");
+  CHECK(read_as<Days>("6").ends_with("names_only = false"));
 }
 
 TEST_CASE("wire/json_reader: from_json reads the unusual values that to_json writes") {

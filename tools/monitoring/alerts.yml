@@ -251,7 +251,7 @@ groups:
         for: 0m
         labels: {severity: critical}
         annotations:
-          summary: "Snapshots of {{ $labels.entity_type }} do not match their events. After a change of its event handlers, set a new replay_version."
+          summary: "Snapshots of {{ $labels.entity_type }} cannot be checked or replaced. The log has the reason."
 
       - alert: CastyReplaysTakeLong
         expr: >-

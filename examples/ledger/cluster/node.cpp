@@ -91,21 +91,12 @@ casty::clustered_actor_system start_system(const casty::cluster_options& options
 
 struct reader_changed {};
 
-// No account begins empty because the file of another node opens late. `set_ready` ends that wait.
-casty::cluster_options settings_in(const node_options& options) {
-  casty::cluster_options settings = casty::cluster_options_of(casty::load_config(options.config));
-  settings.waits_for_started = true;  // whatever the file says
-  settings.edition = 2027;
-  settings.safe_defaults.refuses_doubtful_config = false;  // files of earlier ledgers stay valid
-  return settings;
-}
-
 class ledger_node {
  public:
   ledger_node(const node_options& options, signals& stopped)
       : options_(options),
         stopped_(stopped),
-        settings_(settings_in(options)),
+        settings_(casty::cluster_options_of(casty::load_config(options.config))),
         journal_(share_journal(options.run.journal.value_or(journal_place()))),
         system_(start_system(settings_, stopped)),
         observer_(system_),

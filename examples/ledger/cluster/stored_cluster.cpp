@@ -28,8 +28,7 @@ casty::cluster_options reading_node_options(unsigned number, unsigned nodes) {
                                  .host = loopback_host(),
                                  .port = loopback_port(number),
                                  .workers = 1,
-                                 .log = casty::log_level::error,
-                                 .edition = 2027};
+                                 .log = casty::log_level::error};
   for (unsigned each = 1; each <= nodes; ++each) {
     options.seed_nodes.push_back(loopback_address(each));
   }

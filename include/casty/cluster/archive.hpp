@@ -26,8 +26,8 @@ struct export_options {
   std::vector<std::string> skip = {};
   /// Called on the thread of the export.
   std::function<void(const archive_progress&)> on_progress = {};
-  /// With the edition, an export whose archive may lack data fails after it has written the file.
-  /// This option accepts such `archive_summary::omissions`.
+  /// An export whose archive may lack data fails after it has written the file. This option
+  /// accepts such `archive_summary::omissions`.
   bool allows_omissions = false;
 };
 
@@ -41,8 +41,8 @@ struct import_options {
   /// Called on the thread of the import.
   std::function<void(const archive_progress&)> on_progress = {};
   /// For the test of a backup: entities handle commands, but reminders, deliveries, calls and
-  /// projections wait until `resume_after_export`, also after a restart. With the edition, an
-  /// import that renames the cluster is always paused.
+  /// projections wait until `resume_after_export`, also after a restart. An import that renames
+  /// the cluster is always paused.
   bool is_paused = false;
 };
 

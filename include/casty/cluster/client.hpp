@@ -12,7 +12,6 @@
 #include <vector>
 
 #include "casty/cluster/system.hpp"
-#include "casty/config/safe_defaults.hpp"
 
 namespace casty {
 
@@ -23,7 +22,8 @@ struct client_options {
   /// HOST:PORT of some members, or of a name or a load balancer that leads to them. The client
   /// learns the other members, and must reach each one at its advertised address.
   std::vector<std::string> seed_nodes = {};
-  /// The `cluster_options::client_secret` of the members.
+  /// The `cluster_options::client_secret` of the members. Without it and `tls`, the client uses the
+  /// default secret of its user, as a node does.
   std::string secret = {};
   /// With a certificate of `casty-cert client`.
   std::optional<tls_files> tls = {};
@@ -43,14 +43,13 @@ struct client_options {
   log_hook log_to = {};
   /// Configuration of the system and its actors. For `[cluster]`, see `client_options_of`.
   shared_configuration config = {};
-  /// 2027 turns on all `safe_defaults`. 0: as in the configuration, and otherwise none.
-  std::uint32_t edition = 0;
-  /// Exceptions from the edition.
-  casty::safe_defaults safe_defaults = {};
+  /// Without `secret` and `tls`, the client has no credentials, for members that are `insecure`.
+  bool insecure = false;
 };
 
-/// Returns the name in `[system]`, and `seed_nodes`, `client_secret`, `tls`, `address_map` and
-/// `start_timeout_seconds` (by default 60) of `[cluster]`, together with the whole configuration.
+/// Returns the name in `[system]`, and `seed_nodes`, `client_secret`, `tls`, `insecure`,
+/// `address_map` and `start_timeout_seconds` (by default 60) of `[cluster]`, together with the
+/// whole configuration.
 [[nodiscard]] client_options client_options_of(const shared_configuration& from);
 
 /// An actor system that sends to the entities, singletons and distributed data of a cluster, in one

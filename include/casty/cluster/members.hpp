@@ -52,8 +52,7 @@ struct leader_changed {
   cluster_member leader;
 };
 
-/// This node and another member keep entities of one type in different journals. An entity that
-/// moves between them does not find its events.
+/// This node runs no entities of a type, because another member keeps them in another journal.
 struct journal_mismatch {
   std::string type;
   std::string address;  ///< of the other member

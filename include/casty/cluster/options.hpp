@@ -10,7 +10,6 @@
 
 #include "casty/config/agreed_log_settings.hpp"
 #include "casty/config/cluster_profile.hpp"
-#include "casty/config/safe_defaults.hpp"
 #include "casty/config/shared_configuration.hpp"
 #include "casty/core/duration.hpp"
 #include "casty/runtime/log.hpp"
@@ -43,13 +42,15 @@ struct cluster_options {
   std::map<std::string, std::string> address_map = {};
   /// A secret that all nodes share. Each connecting node must prove that it has the secret. It
   /// needs 16 random bytes or more, unless the node listens only on the loopback interface.
+  /// There, a node without it and `tls` uses the **default secret**, a private file in the home of
+  /// its user. So it admits only the nodes and clients of that user.
   std::string secret = {};
   /// The secret before a change. Nodes that still have it can connect meanwhile.
   std::string previous_secret = {};
   /// TLS 1.2 or later, with certificates on both sides.
   std::optional<tls_files> tls = {};
-  /// Allows a node without `secret` and `tls` to listen on other addresses than loopback. Otherwise
-  /// such a node does not start.
+  /// A node without `secret` and `tls` admits everybody who can reach it, and may listen on other
+  /// addresses than loopback.
   bool insecure = false;
   /// A node that has been unreachable for this time is lost: see `node_lost`.
   duration unreachable_timeout = duration::seconds(10);
@@ -71,7 +72,7 @@ struct cluster_options {
   /// The constructor returns when this number of members is up, including this node.
   std::uint32_t required_quorum = 0;
   /// A folder for the cluster's state, which then survives the restart of all nodes. Each node
-  /// needs its own. Empty: in memory, or with the edition a folder beside a SQLite `storage`.
+  /// needs its own. Empty: the folder PATH.cluster beside a SQLite `storage`, and otherwise memory.
   std::string data_dir = {};
   cluster_profile profile = cluster_profile::standard;
   /// The longest wait for `required_quorum`.
@@ -91,12 +92,6 @@ struct cluster_options {
   /// With PostgreSQL or etcd, the node is a member without `seed_nodes` and `data_dir`.
   agreed_log_settings agreed_log = {};
 
-  /// A type that is replicated in files begins empty only when each member has spawned it, or has
-  /// called `clustered_actor_system::started`. Set it if your program makes that call.
-  bool waits_for_started = false;
-  /// Without `waits_for_started`: a member that has done neither counts as empty after this time,
-  /// or after 2 s if the type already has `replicas` + 1 stores.
-  duration started_after = duration::seconds(60);
   /// Types with a journal serve only after `clustered_actor_system::import_archive` has filled it.
   /// Set it on all nodes. It may stay set afterwards. Data in memory does not wait.
   bool awaits_import = false;
@@ -108,18 +103,17 @@ struct cluster_options {
   std::string previous_client_secret = {};
   /// The most clients of the cluster at a time, up to 1,000. The value of the leader applies.
   std::uint32_t clients_max = 1000;
-  /// With false, this node refuses `entity_ref::erase` of a `cluster_client`. Set it on all nodes.
-  bool clients_may_erase = true;
+  /// Lets each `cluster_client` call `entity_ref::erase` for any entity. Set it on all nodes.
+  bool clients_may_erase = false;
 
   /// The place of the events of hosted types: "sqlite:PATH" for a file on each node, a URI that
-  /// begins with "postgresql://", or "memory". It turns on `waits_for_started`. A simulation opens
-  /// a journal of that kind on its own disks, or in its own database.
+  /// begins with "postgresql://", or "memory". A simulation opens a journal of that kind on its
+  /// own disks, or in its own database.
   std::string storage = {};
 
-  /// 2027 turns on all `safe_defaults`. 0: as in the configuration, and otherwise none.
-  std::uint32_t edition = 0;
-  /// Exceptions from the edition.
-  casty::safe_defaults safe_defaults = {};
+  /// Set by `cluster_options_of`. A node refuses other options if their `config` has a section
+  /// `[cluster]`, because they would ignore it.
+  bool is_from_config = false;
 };
 
 /// Returns the options in `[system]` and `[cluster]` of `casty.toml`, together with the whole

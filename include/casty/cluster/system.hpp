@@ -145,7 +145,7 @@ class clustered_actor_system : public actor_system {
   ~clustered_actor_system();
 
   /// Tells the cluster that this node has spawned all types of which it may have replicated files.
-  /// Other types need not wait for it then: see `cluster_options::waits_for_started`.
+  /// A type in files begins empty only when each member has spawned it, or has made this call.
   /// `run_until_signal` and `observer::set_ready` make this call, too.
   void started();
 

@@ -39,7 +39,7 @@ inline constexpr std::size_t config_bytes_max = 1024 * 1024;
 
 /// Reads the nearest `casty.toml`, in the working directory or a directory above it. Returns the
 /// defaults if there is none.
-/// @throws  `config_error`
+/// @throws  `config_error`, also if the file belongs neither to this user nor to root.
 [[nodiscard]] configuration load_config();
 
 /// Reads the file at `path`.

@@ -14,7 +14,6 @@
 
 #include "casty/config/agreed_log_settings.hpp"
 #include "casty/config/cluster_profile.hpp"
-#include "casty/config/safe_defaults.hpp"
 #include "casty/core/dispatcher.hpp"
 #include "casty/core/log_level.hpp"
 #include "casty/core/mailbox.hpp"
@@ -28,8 +27,6 @@ struct system_settings {
   std::uint32_t workers = 0;  ///< threads that run actors; 0: one per usable processor
   double shutdown_deadline_seconds = 10;
   double drain_timeout_seconds = 5;  ///< for the hooks of `before_termination`
-  std::optional<std::uint32_t> edition = {};  ///< see `system_options`
-  casty::safe_defaults safe_defaults = {};
 
   friend bool operator==(const system_settings&, const system_settings&) = default;
 };
@@ -169,7 +166,7 @@ struct cluster_settings {
   std::optional<std::string> advertise = {};        ///< "host:port" for other nodes, if it differs
   std::optional<std::string> secret = {};           ///< shared by all nodes
   std::optional<std::string> previous_secret = {};  ///< also accepted, while the secret changes
-  bool insecure = false;  ///< allows other machines to connect without secret and certificates
+  bool insecure = false;  ///< without secret and certificates, everybody may connect
   double unreachable_timeout_seconds = 10;  ///< a node that is unreachable for longer is lost
   /// Addresses that other nodes advertise, and where this node reaches them instead.
   std::map<std::string, std::string> address_map = {};
@@ -187,9 +184,7 @@ struct cluster_settings {
   failure_detector_settings failure_detector = {};
   std::optional<std::string> zone = {};  ///< for the placement of copies; without it, the host
   agreed_log_settings log = {};
-  bool waits_for_started = false;     ///< see `cluster_options`
-  double started_after_seconds = 60;  ///< likewise
-  bool awaits_import = false;         ///< likewise
+  bool awaits_import = false;  ///< see `cluster_options`
 
   std::optional<std::string> client_secret = {};           ///< admits clients, but no members
   std::optional<std::string> previous_client_secret = {};  ///< also accepted, while it changes
@@ -201,7 +196,7 @@ struct cluster_settings {
   std::optional<std::string> client_secret_file = {};
   std::optional<std::string> previous_client_secret_file = {};
 
-  bool clients_may_erase = true;            ///< see `cluster_options`
+  bool clients_may_erase = false;           ///< see `cluster_options`
   std::optional<std::string> storage = {};  ///< likewise
 
   friend bool operator==(const cluster_settings&, const cluster_settings&) = default;
@@ -234,8 +229,6 @@ struct configuration {
   /// For errors: the places of the keys of `[cluster]` and `[cluster.log]`. The entry "log.engine"
   /// is "casty.toml:7:1", for example.
   std::map<std::string, std::string> cluster_places = {};
-  /// The warnings with which `safe_defaults::refuses_doubtful_config` refuses a start.
-  std::vector<std::string> likely_mistakes = {};
 
   /// Compares the settings, not the warnings.
   friend bool operator==(const configuration& left, const configuration& right) {

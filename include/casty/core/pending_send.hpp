@@ -51,7 +51,7 @@ struct permit_guard {
 // Functions for a sender that is the currently running actor.
 [[nodiscard]] ask_state* block_until_permit(envelope* message, std::coroutine_handle<> waiting);
 void end_blocked_send(ask_state* offered) noexcept;
-// The result of a send that need not wait: see `safe_defaults::reports_stopped_receiver`.
+// The result of a send that need not wait: dead_target if the receiver has stopped.
 [[nodiscard]] errc refusal_of_stopped(const actor_handle& to) noexcept;
 // For senders that are not actors. Calls `then` once: with `errc{}` when the message is in the
 // mailbox, otherwise with the error. An exception from `then` is logged. Returns the argument for a
@@ -149,10 +149,10 @@ class [[nodiscard]] pending_send {
   }
 
   /// Calls `callback(errc)` once: with `errc{}` when the message is sent, or with `dead_target` if
-  /// the receiver stops during the wait; with the edition, also if it has stopped before. Like a
-  /// `tell`, a sent message can still become a dead letter. If there is capacity, the calling
-  /// thread runs the callback immediately, and its exceptions propagate. Otherwise the thread that
-  /// ends the wait runs it, and exceptions are logged.
+  /// the receiver has stopped, before the send or during the wait. Like a `tell`, a sent message
+  /// can still become a dead letter. If there is capacity, the calling thread runs the callback
+  /// immediately, and its exceptions propagate. Otherwise the thread that ends the wait runs it,
+  /// and exceptions are logged.
   template <class Callback>
   void then(Callback callback) && {
     (void)std::move(*this).then_cancellable(std::move(callback));

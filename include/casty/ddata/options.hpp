@@ -25,8 +25,7 @@ struct distributed_options {
   /// The name of the sharded type. Empty: "data", or "journaled-data" with a journal.
   std::string name = {};
   /// A SQLite file or memory keeps this node's copies. PostgreSQL, or a journal of your own, is
-  /// shared by all nodes, and has no replicas. Empty: memory, or with the edition the node's
-  /// `storage`.
+  /// shared by all nodes, and has no replicas. Empty: the node's `storage`, or else memory.
   std::optional<casty::journal> journal = {};
   /// From 1 to 4,096; it cannot change while data exists. Fewer shards give larger batches. A shard
   /// should stay below 64 MB.

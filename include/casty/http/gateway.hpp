@@ -49,13 +49,6 @@ struct http_options {
   /// Without `token_file`, the header `Host` must name the loopback or one of these hosts. List the
   /// names that a reverse proxy passes on, without ports.
   std::vector<std::string> allowed_hosts = {};
-  /// Reads a quoted `Idempotency-Key` as a structured field (RFC 8941): decodes its escapes, and
-  /// ignores its parameters. With false, both are a part of the key.
-  bool structured_keys = false;
-  /// Refuses input that is likely a mistake: a number without a name for an enum, a time that is
-  /// not a midnight in UTC for a day, and an empty segment in the id of a path. With false, the
-  /// gateway accepts these, and logs a warning once for each field or route.
-  bool is_strict = false;
   /// The header in which a proxy names the user, such as "X-User". The gateway fills each
   /// `casty::caller` from it, and keeps the idempotency keys of different users apart. The proxy
   /// must replace a header of this name that a client has sent.

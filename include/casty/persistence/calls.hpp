@@ -42,12 +42,11 @@ struct unanswered {
 struct call_options {
   std::uint32_t at_once = 16;  ///< attempts on each node, from 1 to 1,024; 100,000 without threads
   /// An attempt without a reply fails after this time. A function that blocks cannot be ended: it
-  /// is logged then, and keeps its slot until it returns, unless `abandoned_max` frees the slot.
+  /// is logged then, and its call is not tried again until it returns.
   duration timeout = duration::seconds(30);
   /// Up to this many blocking attempts give up their slot at their timeout, so that hung attempts
   /// do not stop other calls. Their threads keep running, in addition to `at_once`. At most 1,024.
-  /// With 0, `safe_defaults::frees_hung_slots` decides.
-  std::uint32_t abandoned_max = 0;
+  std::uint32_t abandoned_max = 64;
 };
 
 // diagnostic

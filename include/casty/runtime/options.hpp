@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <string_view>
 
-#include "casty/config/safe_defaults.hpp"
 #include "casty/config/shared_configuration.hpp"
 #include "casty/core/dispatcher.hpp"
 #include "casty/core/duration.hpp"
@@ -33,10 +32,6 @@ struct system_options {
   shared_configuration config = {};
   /// Time for which the termination waits for the holds of `before_termination`. Negative: 5 s.
   duration drain_timeout = duration::seconds(-1);
-  /// 2027 turns on all `safe_defaults`. 0: as in the configuration, and otherwise none.
-  std::uint32_t edition = 0;
-  /// Exceptions from the edition.
-  casty::safe_defaults safe_defaults = {};
 };
 
 class local_worker;

@@ -51,16 +51,16 @@ struct entity_options {
   /// The version of the event handlers. A text that you have not used before discards the default
   /// snapshots. Unless `replays_in_background` is set, no request then sees a former state.
   ///
-  /// With the edition, a type does not need it, because the walk corrects such states. Without the
-  /// edition and without this option, every new build or version of the program discards the
-  /// snapshots. It must not be empty, and cannot be combined with a policy in `snapshots`.
+  /// Without this option, every new build or version of the program discards the snapshots. If a
+  /// handler changes while the text stays, entities keep their former states until the walk has
+  /// corrected them. It must not be empty, and cannot be combined with a policy in `snapshots`.
   std::optional<std::string> replay_version = {};
   /// While the walk has not replaced a discarded snapshot, the entity starts from it, if it can be
   /// read. A field that the state has gained has its default until then. Without this option, which
   /// is the default, requests wait for a replay of all events.
   std::optional<bool> replays_in_background = {};
   /// The part of the time in which the walk of this type may work on a node, from 0 to 1. The
-  /// default is 0.1. With 0, there is no walk, and snapshots behave as they do without the edition.
+  /// default is 0.1. With 0, there is no walk.
   std::optional<double> walk_share = {};
 };
 

@@ -33,8 +33,9 @@ struct sharding_options {
   /// Only members with this role run entities; the others send messages to them. Empty: all.
   std::string role = {};
   /// An entity stops when it has received no message for this time, or for up to twice as long. Its
-  /// next message starts it again. 0: never.
-  duration passivate_after = duration::seconds(120);
+  /// next message starts it again, so it loses a state that it has not stored. 0: never. The
+  /// default, a negative time, stops an event-sourced entity after 120 s, and any other never.
+  duration passivate_after = duration::seconds(-1);
   /// Entities start again after a move of their shard, without waiting for a message, and are not
   /// stopped when they are idle. Their ids are stored in this journal, which all nodes use. An
   /// entity that stops by itself, with `behaviors::stopped` or `passivate`, is removed from it.
@@ -70,8 +71,8 @@ struct sharding_options {
   /// For event-sourced descendants of entities, with `name_prefix`. Their `entity_id` begins with
   /// that of their entity and this text, as in "bank/alice#audit". No id may contain it.
   std::string descendant_separator = {};
-  /// Accepts that the type begins without data, although its file has data of it in the other form:
-  /// with replicas, or without. Otherwise `spawn` throws.
+  /// Accepts that the type begins without data, although its journal has data of it in the other
+  /// form (with replicas, or without), or data of a type that this node does not spawn.
   bool starts_empty = false;
 
   // The remaining options are in docs/reference/overload.md. While one has its default,

@@ -29,7 +29,7 @@ client_host::client_host(actor_system& system, remote::node& node, remote::node_
       session_(system.log(), node, transport_, *this, options.seed_nodes, options.label),
       copies_(system.log(), transport_, *this, {}),
       losses_(system.log(), transport_, *this, copies_, system.event_stream()),
-      journals_(system.log(), transport_, *this),
+      journals_(transport_, *this),
       sessions_(transport_, *this),
       shards_(system.log(), transport_, {}, *this, copies_, journals_) {}
 

@@ -2,12 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <optional>
 #include <utility>
-
-#include "casty/config/settings.hpp"
-#include "config/foreign_syntax.hpp"
-#include "net/transport/host_and_port.hpp"
 
 namespace casty::cluster {
 
@@ -31,26 +26,8 @@ observe::finding expiry_finding(const net::certificate_expiry& due, const std::s
 
 }  // namespace
 
-// A secret from a file or from the code does not count, because a random one may look like a
-// variable.
 credential_report::credential_report(const cluster_options& options)
-    : certificate_file_(options.tls ? options.tls->certificate : "") {
-  const configuration* const config = options.config.get();
-  if (config == nullptr || net::is_loopback(options.host)) {
-    return;
-  }
-  const auto check = [this](const char* key, const std::optional<std::string>& configured,
-                            const std::string& used) {
-    if (configured == used && detail::has_variable(used)) {
-      keys_with_variables_.emplace_back(key);
-    }
-  };
-  const cluster_settings& file = config->cluster;
-  check("secret", file.secret, options.secret);
-  check("previous_secret", file.previous_secret, options.previous_secret);
-  check("client_secret", file.client_secret, options.client_secret);
-  check("previous_client_secret", file.previous_client_secret, options.previous_client_secret);
-}
+    : certificate_file_(options.tls ? options.tls->certificate : "") {}
 
 void credential_report::update(const net::certificate_status& status) {
   status_.change([&](net::certificate_status& kept) { kept = status; });
@@ -94,12 +71,6 @@ void credential_report::add_findings(std::vector<observe::finding>& to) {
   if (!status.refusal.empty()) {
     to.push_back({"certificate_files", "Peers will refuse the certificate " + certificate_file_ +
                                            ", so new connections fail: " + status.refusal + '.'});
-  }
-  for (const std::string& key : keys_with_variables_) {
-    to.push_back({"guessable_secret",
-                  "The key " + key +
-                      " of [cluster] seems to contain a variable. casty uses that text as it is, "
-                      "so others can guess it. Change to a random secret in a file."});
   }
 }
 

@@ -1,5 +1,5 @@
 /// @file
-/// The metrics and findings about the certificates and secrets of a node or a client.
+/// The metrics and findings about the certificates of a node or a client.
 #pragma once
 
 #include <string>
@@ -23,7 +23,6 @@ class credential_report final : public observe::finding_source {
 
  private:
   std::string certificate_file_;
-  std::vector<std::string> keys_with_variables_;
   detail::locked<net::certificate_status> status_;
 };
 

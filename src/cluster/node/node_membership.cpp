@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "casty/runtime/events.hpp"
+#include "cluster/services/storage_place.hpp"
 #include "cluster/state/list_text.hpp"
 #include "consensus/sqlite_storage.hpp"
 #include "core/error_detail.hpp"
@@ -58,8 +59,7 @@ class node_membership::log_thread final : public consensus::disk_thread {
 node_membership::node_membership(actor_system& system, remote::node& node,
                                  net::transport& transport, membership_driver_settings settings,
                                  seed_names seeds, std::string data_dir,
-                                 consensus::log_volume* volume, std::string zone,
-                                 std::optional<duration> started_after)
+                                 consensus::log_volume* volume, std::string zone)
     : system_(system),
       node_(node),
       transport_(transport),
@@ -81,9 +81,9 @@ node_membership::node_membership(actor_system& system, remote::node& node,
       clock_(system.log(), *detail::services_of(system), transport, services_,
              std::bind_front(&membership_driver::request, &driver_)),
       barriers_(system.log(), transport, services_),
-      copies_(system.log(), transport, services_, std::move(zone), settings.store, started_after),
+      copies_(system.log(), transport, services_, std::move(zone), settings.store),
       losses_(system.log(), transport, services_, copies_, system.event_stream()),
-      journals_(system.log(), transport, services_),
+      journals_(transport, services_),
       sessions_(transport, services_),
       shards_(system.log(), transport, settings.roles, services_, copies_, journals_),
       leaving_(system.log(), transport, services_, copies_, shards_,
@@ -135,8 +135,6 @@ bool node_membership::start() {
     system_.log().warning("no cluster can form yet", {{"reason", problem}});
   }
   node_.set_receiver(*this);
-  journals_.on_mismatch(
-      [this](const journal_mismatch& event) { system_.event_stream().publish(event); });
   driver_.set_founders(seeds_.founders());
   driver_.start();
   if (transfers_.awaits_import) {
@@ -164,7 +162,7 @@ std::unique_ptr<consensus::raft_storage> node_membership::open_storage() {
   if (log_thread_ == nullptr) {
     log_thread_ = std::make_unique<log_thread>(*this);
   }
-  const std::string file = (std::filesystem::path(data_dir_) / "cluster.db").string();
+  const std::string file = agreed_log_file_of(data_dir_);
   return std::make_unique<consensus::sqlite_storage>(
       file, *log_thread_, [log = system_.log(), file](std::string_view damage) {
         log.error("the stored cluster state is damaged and is deleted; check the disk",

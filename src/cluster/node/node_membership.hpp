@@ -39,8 +39,7 @@ class node_membership final : private membership_host, private remote::cluster_m
  public:
   node_membership(actor_system& system, remote::node& node, net::transport& transport,
                   membership_driver_settings settings, seed_names seeds, std::string data_dir,
-                  consensus::log_volume* volume, std::string zone,
-                  std::optional<duration> started_after);
+                  consensus::log_volume* volume, std::string zone);
   ~node_membership();
 
   /// Forms or joins a cluster. Before this call, the node only does remoting.
@@ -74,10 +73,7 @@ class node_membership final : private membership_host, private remote::cluster_m
   [[nodiscard]] admin& administration() noexcept { return admin_; }
 
   [[nodiscard]] client_service& clients() noexcept { return clients_; }
-  void program_started() {
-    shards_.program_started();
-    copies_.started();
-  }
+  void program_started() { copies_.started(); }
   /// This node terminates, since that time.
   void leave(duration since) {
     is_terminating_ = true;

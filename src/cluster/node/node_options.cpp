@@ -21,19 +21,20 @@ namespace {
 // A recorded handshake allows to check guesses. With 128 random bits, nobody finds the secret.
 constexpr std::size_t secret_bytes_min = 16;
 
-// Throws if `config` has a section [cluster] that these options ignore.
+// Throws if `config` has keys in [cluster] that only `cluster_options_of` applies. A program that
+// begins with that function may replace any option.
 void check_config(const cluster_options& options) {
-  if (options.config.get() == nullptr) {
+  const configuration* const config = options.config.get();
+  if (config == nullptr || options.is_from_config) {
     return;
   }
-  const cluster_settings& given = options.config.get()->cluster;
-  const cluster_options defaults;
-  const bool has_own = options.host != defaults.host || options.port != defaults.port ||
-                       !options.advertise.empty() || !options.secret.empty() || options.tls ||
-                       is_member(options) || given.storage == options.storage;
-  reject_if(!has_own && given != cluster_defaults(given.profile),
+  cluster_settings applied = cluster_defaults(config->cluster.profile);
+  applied.gossip = config->cluster.gossip;
+  applied.heartbeat = config->cluster.heartbeat;
+  applied.failure_detector = config->cluster.failure_detector;
+  reject_if(config->cluster != applied || config->cluster_places.contains("port"),
             "these options ignore [cluster] of their configuration; begin with "
-            "cluster_options_of(config)");
+            "cluster_options_of(config), and then set the options that differ");
 }
 
 void check_address(const std::string& option, const std::string& address) {
@@ -98,7 +99,6 @@ void check_options(const cluster_options& options) {
   reject_if(options.zone.size() > zone_bytes_max,
             "zone has " + std::to_string(options.zone.size()) +
                 " bytes; choose a name of at most " + std::to_string(zone_bytes_max));
-  reject_if(options.started_after <= duration(), "started_after must be positive");
   for (const std::string& each : options.seed_nodes) {
     check_address("seed_nodes", each);
   }
@@ -136,9 +136,7 @@ cluster_options node_options_of(const client_options& options) {
           .workers = options.workers,
           .log = options.log,
           .log_to = options.log_to,
-          .config = options.config,
-          .edition = options.edition,
-          .safe_defaults = options.safe_defaults};
+          .config = options.config};
 }
 
 }  // namespace casty::cluster
@@ -182,11 +180,10 @@ cluster_options options_with_client_secret(const shared_configuration& from) {
   made.data_dir = section.data_dir.value_or("");
   made.profile = section.profile;
   made.config = from;
+  made.is_from_config = true;
   made.zone = section.zone.value_or("");
   made.agreed_log = section.log;
   made.awaits_import = section.awaits_import;
-  made.waits_for_started = section.waits_for_started;
-  made.started_after = std::chrono::duration<double>(section.started_after_seconds);
   made.client_secret =
       configured_secret("client_secret", section.client_secret, section.client_secret_file);
   made.clients_max = section.clients_max;
@@ -219,7 +216,8 @@ client_options client_options_of(const shared_configuration& from) {
           .tls = node.tls,
           .address_map = node.address_map,
           .start_timeout = node.start_timeout,
-          .config = from};
+          .config = from,
+          .insecure = node.insecure};
 }
 
 }  // namespace casty

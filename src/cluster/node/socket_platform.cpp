@@ -107,17 +107,6 @@ std::uint64_t socket_platform::incarnation() const noexcept { return net::new_in
 
 std::size_t socket_platform::descriptors_max() const noexcept { return os::descriptors_max(); }
 
-bool socket_platform::has_path(const std::string& path) {
-  std::error_code failed;
-  return std::filesystem::exists(path, failed);
-}
-
-bool socket_platform::create_folder(const std::string& path) {
-  std::error_code failed;
-  const std::filesystem::path parent = std::filesystem::absolute(path, failed).parent_path();
-  return has_path(parent) && !detail::create_durable_folder(path);
-}
-
 void socket_platform::wait_until(const std::function<bool()>& done, duration timeout) {
   waiting_thread waiting{done, tcp_.now() + timeout};
   tcp_.post([&] { poll(waiting); });

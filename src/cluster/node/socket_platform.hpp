@@ -41,8 +41,6 @@ class socket_platform final : public remote::node_platform {
   [[nodiscard]] std::uint64_t incarnation() const noexcept override;
   [[nodiscard]] std::size_t descriptors_max() const noexcept override;
   [[nodiscard]] consensus::log_store* log_store() noexcept override { return store_.get(); }
-  [[nodiscard]] bool has_path(const std::string& path) override;
-  [[nodiscard]] bool create_folder(const std::string& path) override;
   void start() override { running_.emplace(tcp_); }
   void stop() noexcept override { running_.reset(); }
   void wait_until(const std::function<bool()>& done, duration timeout) override;

@@ -16,13 +16,15 @@
 #include "cluster/node/client_host.hpp"
 #include "cluster/node/client_observer.hpp"
 #include "cluster/node/configured_timing.hpp"
+#include "cluster/node/default_data_dir.hpp"
+#include "cluster/node/default_secret.hpp"
 #include "cluster/node/node_membership.hpp"
 #include "cluster/node/node_observer.hpp"
 #include "cluster/node/node_options.hpp"
-#include "cluster/node/safe_options.hpp"
 #include "cluster/node/socket_platform.hpp"
 #include "cluster/node/store_options.hpp"
 #include "cluster/node/unused_settings.hpp"
+#include "cluster/services/storage_place.hpp"
 #include "core/reject_if.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "remote/node.hpp"
@@ -76,9 +78,7 @@ system_options system_options_of(const cluster_options& options) {
           .workers = options.workers,
           .log = options.log,
           .log_to = options.log_to,
-          .config = options.config,
-          .edition = options.edition,
-          .safe_defaults = options.safe_defaults};
+          .config = options.config};
 }
 
 cluster::configured_timing timing_in(const cluster_options& options) {
@@ -128,13 +128,9 @@ struct clustered_actor_system::parts {
                        membership_of(options, configured, {address, incarnation}, *platform),
                        cluster::seed_names(address, options.seed_nodes, options.required_quorum),
                        options.data_dir, platform->log_volume(),
-                       options.zone.empty() ? net::parts_of(address).host : options.zone,
-                       options.waits_for_started || !options.storage.empty()
-                           ? std::nullopt
-                           : std::optional(options.started_after));
+                       options.zone.empty() ? net::parts_of(address).host : options.zone);
     membership->services().hosting.configure(
-        options, detail::services_of(system)->safe,
-        detail::services_of(system)->owned_platform != nullptr);
+        options, detail::services_of(system)->owned_platform != nullptr);
     membership->services().hosting.await_cluster = [this] { await_cluster(); };
     enlist(detail::services_of(system)->measures.sources, membership->services().hosting.findings);
     membership->services().transfers.awaits_import = options.awaits_import;
@@ -328,11 +324,11 @@ struct clustered_actor_system::parts {
 clustered_actor_system::clustered_actor_system(const cluster_options& options)
     : actor_system(system_options_of(options)) {
   cluster::check_options(options);
-  const safe_defaults& safe = inside()->safe;
-  cluster::warn_of_ignored_keys(log(), options, safe.refuses_doubtful_config.is_on());
-  auto network = std::make_unique<cluster::socket_platform>(*this, options);
-  const cluster_options settled =
-      cluster::with_safe_defaults_on_disk(options, safe, *network, log());
+  cluster_options settled = cluster::with_default_secret(options);
+  auto network = std::make_unique<cluster::socket_platform>(*this, settled);
+  if (cluster::derives_data_dir(options)) {
+    settled.data_dir = cluster::prepare_default_data_dir(options, log());
+  }
   parts_ = std::make_unique<parts>(*this, settled, std::move(network));
   parts::check_seed_names(*this, options);
   if (options.required_quorum != 0) {
@@ -344,8 +340,10 @@ clustered_actor_system::clustered_actor_system(const cluster_options& options,
                                                const platform& platform,
                                                std::unique_ptr<remote::node_platform> network)
     : actor_system(system_options_of(options), platform) {
-  const cluster_options settled =
-      cluster::with_safe_defaults(options, inside()->safe, *network, log());
+  cluster_options settled = options;
+  if (cluster::derives_data_dir(options)) {
+    settled.data_dir = cluster::default_data_dir_of(cluster::sqlite_path_of(options.storage));
+  }
   parts_ = std::make_unique<parts>(*this, settled, std::move(network));
   parts::check_seed_names(*this, options);
 }
@@ -354,7 +352,7 @@ clustered_actor_system::clustered_actor_system(const client_options& options,
                                                std::in_place_t /*as_client*/)
     : actor_system(system_options_of(cluster::node_options_of(options))),
       parts_(std::make_unique<parts>(
-          *this, options,
+          *this, cluster::with_default_secret(options),
           std::make_unique<cluster::socket_platform>(*this, cluster::node_options_of(options),
                                                      net::look_up_name, false))) {}
 

@@ -5,7 +5,6 @@
 
 #include "config/resolving.hpp"
 #include "config/unknown_key.hpp"
-#include "core/reject_if.hpp"
 
 namespace casty::cluster {
 
@@ -19,70 +18,6 @@ void warn_of_setting(const logger& log, const std::string& place, const std::str
 }
 
 }  // namespace
-
-void warn_of_ignored_keys(const logger& log, const cluster_options& options, bool refuses) {
-  const configuration* const config = options.config.get();
-  if (config == nullptr) {
-    return;
-  }
-  const cluster_settings& file = config->cluster;
-  const cluster_settings unset;
-  const cluster_options plain;
-  std::string keys;
-  std::string place;
-  const auto check = [&](const std::string& key, bool is_in_file, auto option) {
-    if (is_in_file && options.*option == plain.*option) {
-      keys.append(keys.empty() ? "" : ", ").append(key);
-      if (place.empty() && config->cluster_places.contains(key)) {
-        place = config->cluster_places.at(key);
-      }
-    }
-  };
-  using code = cluster_options;
-  check("seed_nodes", !file.seed_nodes.empty(), &code::seed_nodes);
-  check("log", file.log != unset.log, &code::agreed_log);
-  check("host", file.host != unset.host, &code::host);
-  // A program that has taken the seeds of the file may choose any free port on purpose.
-  check("port",
-        (file.port != unset.port || config->cluster_places.contains("port")) &&
-            file.port != plain.port && file.seed_nodes != options.seed_nodes,
-        &code::port);
-  check("advertise", file.advertise.has_value(), &code::advertise);
-  check("address_map", !file.address_map.empty(), &code::address_map);
-  check("secret", file.secret || file.secret_file, &code::secret);
-  check("previous_secret", file.previous_secret || file.previous_secret_file,
-        &code::previous_secret);
-  check("client_secret", file.client_secret || file.client_secret_file, &code::client_secret);
-  check("previous_client_secret", file.previous_client_secret || file.previous_client_secret_file,
-        &code::previous_client_secret);
-  check("clients_max", file.clients_max != unset.clients_max, &code::clients_max);
-  check("clients_may_erase", !file.clients_may_erase, &code::clients_may_erase);
-  check("roles", !file.roles.empty(), &code::roles);
-  check("version", file.version.has_value(), &code::version);
-  check("required_quorum", file.required_quorum != 0 && file.seed_nodes != options.seed_nodes,
-        &code::required_quorum);
-  check("data_dir", file.data_dir.has_value(), &code::data_dir);
-  check("storage", file.storage.has_value(), &code::storage);
-  check("zone", file.zone.has_value(), &code::zone);
-  check("awaits_import", file.awaits_import, &code::awaits_import);
-  check("waits_for_started", file.waits_for_started, &code::waits_for_started);
-  check("unreachable_timeout_seconds",
-        file.unreachable_timeout_seconds != unset.unreachable_timeout_seconds,
-        &code::unreachable_timeout);
-  check("start_timeout_seconds", file.start_timeout_seconds != unset.start_timeout_seconds,
-        &code::start_timeout);
-  check("started_after_seconds", file.started_after_seconds != unset.started_after_seconds,
-        &code::started_after);
-  if (file.tls.ca && !options.tls) {
-    keys += keys.empty() ? "tls" : ", tls";
-  }
-  if (!keys.empty()) {
-    const std::string text = "the options of this node ignore " + keys +
-                             " of [cluster]; begin with cluster_options_of(config)";
-    reject_if(refuses, place.empty() ? text : place + ": " + text);
-    warn_of_setting(log, place, text);
-  }
-}
 
 unused_entries::unused_entries(logger log, net::transport& transport, node_shards& shards,
                                shared_configuration config)

@@ -12,11 +12,6 @@
 
 namespace casty::cluster {
 
-/// Warns of keys of `[cluster]` whose options still have their defaults.
-///
-/// @param refuses  Throws `casty::error` with bad_argument instead.
-void warn_of_ignored_keys(const logger& log, const cluster_options& options, bool refuses);
-
 /// Warns of entries of `[actors]` that have keys for a type of entities, but apply to no type of
 /// the cluster, while a type of this node has a similar name and no entry. Without that sign, the
 /// entry may belong to a type that starts later.

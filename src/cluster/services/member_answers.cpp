@@ -118,13 +118,9 @@ void member_answers::update() {
   publish_own();
 }
 
-// Without `waits_for_started`, an orderly end or a long life stands for a call of `started`.
 void member_answers::note_removal(const cluster_state& state, const known_member& removed) {
-  const bool is_presumed_started =
-      started_after_ && (removed.seen.status == member_status::leaving ||
-                         transport_.now() - removed.reachable_since >= *started_after_);
-  const bool has_shown_files = removed.said.files == file_activity::none &&
-                               (removed.said.has_started || is_presumed_started);
+  const bool has_shown_files =
+      removed.said.files == file_activity::none && removed.said.has_started;
   debt owed = removed.owed.value_or(debt{.owes_files = false, .owes_memory = false});
   owed.roles = removed.seen.node.roles;
   owed.owes_files = owed.owes_files && !has_shown_files;
@@ -217,7 +213,7 @@ std::optional<awaited_node> member_answers::wait_for(const known_member& asked_m
     return awaited_node{address, refusal_reason, false};
   }
   if (store == nullptr) {
-    return asked.is_durable ? wait_for_file(asked_member, asked, silence) : std::nullopt;
+    return asked.is_durable ? wait_for_file(asked_member, silence) : std::nullopt;
   }
   if (store->has_failed && !store->is_blank) {
     return awaited_node{address, "has a store that has failed", false};
@@ -226,7 +222,6 @@ std::optional<awaited_node> member_answers::wait_for(const known_member& asked_m
 }
 
 std::optional<awaited_node> member_answers::wait_for_file(const known_member& asked_member,
-                                                          const question& asked,
                                                           duration silence) const {
   const std::string& address = asked_member.seen.node.address;
   if (asked_member.said.files != file_activity::none) {
@@ -238,11 +233,7 @@ std::optional<awaited_node> member_answers::wait_for_file(const known_member& as
     return silence < spawn_time ? std::optional(awaited_node{address, "has not spawned the type"})
                                 : std::nullopt;
   }
-  const replicated_type* const copies = find_copies(host_.state()->get().copies, asked.type);
-  const bool has_enough = copies != nullptr && copies->stores.size() > copies->rules.replicas;
-  const bool is_overdue = started_after_ && silence >= *started_after_;
-  return awaited_node{address, "has neither spawned the type nor called started()", !is_overdue,
-                      is_overdue || (started_after_ && has_enough && silence >= spawn_time)};
+  return awaited_node{address, "has neither spawned the type nor called started()"};
 }
 
 std::vector<awaited_node> member_answers::awaited(const question& asked) const {

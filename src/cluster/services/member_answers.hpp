@@ -53,10 +53,8 @@ class member_answers {
     friend bool operator==(const record&, const record&) = default;
   };
 
-  /// @param started_after  See `cluster_options`. Empty: `waits_for_started`.
-  member_answers(net::transport& transport, service_host& host,
-                 std::optional<duration> started_after) noexcept
-      : transport_(transport), host_(host), started_after_(started_after) {}
+  member_answers(net::transport& transport, service_host& host) noexcept
+      : transport_(transport), host_(host) {}
 
   void started();
   [[nodiscard]] bool has_started() const noexcept { return own_.has_started; }
@@ -106,12 +104,10 @@ class member_answers {
   [[nodiscard]] std::optional<awaited_node> wait_for(const known_member& asked_member,
                                                      const question& asked) const;
   [[nodiscard]] std::optional<awaited_node> wait_for_file(const known_member& asked_member,
-                                                          const question& asked,
                                                           duration silence) const;
 
   net::transport& transport_;
   service_host& host_;
-  std::optional<duration> started_after_;
   std::uint64_t failure_mark_ = detail::file_failure_mark();
   record own_;
   record published_;

@@ -29,9 +29,8 @@ namespace casty::cluster {
 class node_copies final : public copy_directory, public cluster_service {
  public:
   /// @param log_store      Null: the agreed log is the embedded Raft.
-  /// @param started_after  See `member_answers`.
   node_copies(logger log, net::transport& transport, service_host& host, std::string zone,
-              consensus::log_store* log_store = nullptr, std::optional<duration> started_after = {})
+              consensus::log_store* log_store = nullptr)
       : log_(std::move(log)),
         transport_(transport),
         host_(host),
@@ -39,7 +38,7 @@ class node_copies final : public copy_directory, public cluster_service {
         outside_(log_store == nullptr
                      ? nullptr
                      : std::make_unique<outside_lists>(log_, transport, *log_store)),
-        answers_(transport, host, started_after),
+        answers_(transport, host),
         reports_(host, &answers_) {}
 
   // copy_directory

@@ -86,15 +86,13 @@ std::vector<wire::detail::named_value> node_hosting::names_for(const std::string
   return found;
 }
 
-void node_hosting::configure(const cluster_options& options, const safe_defaults& safe,
-                             bool is_real) {
+void node_hosting::configure(const cluster_options& options, bool is_real) {
   storage = options.storage;
   version = options.version;
   if (!is_real) {
     return;
   }
   data_dir_ = options.data_dir;
-  refuses_empty_start_ = safe.refuses_empty_start.is_on();
   has_seeds_ = !options.seed_nodes.empty();
   if (const configuration* const config = options.config.get();
       config != nullptr && !config->cluster_places.empty()) {
@@ -121,10 +119,10 @@ journal node_hosting::open_checked(storage_engine engine, const std::string& pla
       (data_dir_ == default_data_dir_of(place) || is_same_sqlite_file(former, place));
   const bool has_changed = !former.empty() && former != shown && !has_same_file;
   // Replicas can fill a file that is gone.
-  reject_if(refuses_empty_start_ && is_gone && !has_seeds_,
-            "the file of " + shown + " is gone; restore it, or delete the data_dir '" + data_dir_ +
-                "' to begin empty");
-  reject_if(refuses_empty_start_ && has_changed && !starts_empty,
+  reject_if(is_gone && !has_seeds_, "the file of " + shown +
+                                        " is gone; restore it, or delete the data_dir '" +
+                                        data_dir_ + "' to begin empty");
+  reject_if(has_changed && !starts_empty,
             "storage has changed from " + former + " to " + shown +
                 "; restore the former value, or move the data with casty cluster export and "
                 "import; if the new storage has the data, delete storage.txt in the data_dir '" +
@@ -140,12 +138,6 @@ journal node_hosting::open_checked(storage_engine engine, const std::string& pla
         "the file of storage is gone, while data_dir has stayed; the node begins with an empty "
         "file, and only replicas on other nodes can fill it",
         {{"storage", shown}, {"data_dir", data_dir_}});
-  } else if (has_changed) {
-    log.warning(
-        "storage has changed, while data_dir has stayed; unless the new storage has the same data, "
-        "entities may wait or begin empty; restore the former value, or move the data with casty "
-        "cluster export, an empty data_dir and casty cluster import; see docs/storage.md",
-        {{"storage", shown}, {"former", former}, {"data_dir", data_dir_}});
   }
   return opened;
 }

@@ -14,7 +14,6 @@
 #include <utility>
 #include <vector>
 
-#include "casty/config/safe_defaults.hpp"
 #include "casty/persistence/journal.hpp"
 #include "casty/runtime/log.hpp"
 #include "cluster/services/storage_findings.hpp"
@@ -45,7 +44,7 @@ enum class storage_engine : std::uint8_t { memory, sqlite, postgres };
 class node_hosting {
  public:
   /// @param is_real  False in a simulation, which must not depend on this machine.
-  void configure(const cluster_options& options, const safe_defaults& safe, bool is_real);
+  void configure(const cluster_options& options, bool is_real);
   /// @param starts_empty  Accepts a storage that has changed.
   /// @throws              See `clustered_actor_system::storage`.
   [[nodiscard]] journal opened_storage(const logger& log, bool starts_empty = false);
@@ -84,7 +83,6 @@ class node_hosting {
 
   std::string data_dir_;
   std::string config_file_;
-  bool refuses_empty_start_ = false;
   bool has_seeds_ = false;
   detail::locked<std::vector<std::function<void()>>> start_checks_;
   std::mutex mutex_;

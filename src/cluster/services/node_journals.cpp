@@ -16,6 +16,7 @@ constexpr std::string_view projections_key_prefix = "projections\n";
 constexpr std::string_view holds_key_prefix = "holds\n";
 constexpr std::string_view pinned_key_prefix = "pinned\n";
 constexpr std::string_view database_key_prefix = "database\n";
+constexpr std::string_view excluded_key_prefix = "excluded\n";
 constexpr const char* given_up_key = "casty\ngiven up";
 constexpr std::size_t given_up_max = 16;
 
@@ -75,15 +76,19 @@ bool node_journals::record_changed(member_id writer, const std::string& key,
     types_[pinned].repeated_files.insert(files.begin(), files.end());
     lock.unlock();
     add_pinned_files(pinned, std::move(files));
+  } else if (key.starts_with(excluded_key_prefix)) {
+    const std::string type = key.substr(excluded_key_prefix.size());
+    if (value == nullptr) {
+      types_[type].excluded.erase(writer);
+    } else {
+      types_[type].excluded.insert(writer);
+    }
+    lock.unlock();
+    on_exclusion_(type);
   } else if (!key.starts_with(journal_key_prefix)) {
     return false;
-  } else if (const std::string type = key.substr(journal_key_prefix.size()); value == nullptr) {
-    types_[type].others.erase(writer);
-    types_[type].mismatches.erase(writer);
   } else {
-    types_[type].others[writer] = record_value<journal_record>(value);
-    lock.unlock();
-    report_mismatches(type);
+    update_record(types_[key.substr(journal_key_prefix.size())].others, writer, value);
   }
   return true;
 }
@@ -97,15 +102,20 @@ void node_journals::member_ended(const member_ending& ending) {
       host_.write_record(std::string(pinned_key_prefix) + name, std::nullopt);
     }
   }
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   self_ = {};
   addresses_.clear();
   writers_.clear();
   std::erase_if(given_up_, [](const auto& each) { return each.first != 0; });
   for (auto& [name, type] : types_) {
     type = {.own = std::move(type.own),
+            .is_excluded = type.is_excluded,
             .own_projections = std::move(type.own_projections),
             .holds = {{0, std::move(type.holds[0])}}};
+  }
+  lock.unlock();
+  for (const auto& each : types_) {
+    on_exclusion_(each.first);
   }
 }
 
@@ -129,7 +139,6 @@ void node_journals::publish(const std::string& type, journal_record record) {
   own = std::move(record);
   lock.unlock();
   host_.write_record(std::string(journal_key_prefix) + type, record_text(own));
-  report_mismatches(type);
 }
 
 bool node_journals::overrule_successors(const std::string& type) {
@@ -150,23 +159,49 @@ bool node_journals::overrule_successors(const std::string& type) {
   return true;
 }
 
-void node_journals::report_mismatches(const std::string& type) {
-  const std::vector<std::uint64_t> own = record_of(type, self_.member).journal_ids;
-  std::vector<std::string> addresses;
-  for (const auto& [member, each] : records_of(type)) {
-    const std::vector<std::uint64_t>& ids = each->journal_ids;
-    if (!own.empty() && !ids.empty() && std::ranges::find_first_of(own, ids) == own.end() &&
-        addresses_.contains(member) && types_.at(type).mismatches.insert(member).second) {
-      addresses.push_back(addresses_.at(member));
+void node_journals::publish_exclusion(const std::string& type, bool is_excluded) {
+  transport_.post([this, type, is_excluded] {
+    host_.write_record(std::string(excluded_key_prefix) + type,
+                       is_excluded ? std::optional(record_text(true)) : std::nullopt);
+    std::unique_lock lock(mutex_);
+    types_[type].is_excluded = is_excluded;
+    lock.unlock();
+    on_exclusion_(type);
+  });
+}
+
+std::set<member_id> node_journals::excluded_hosts(const std::string& type) const {
+  const auto found = types_.find(type);
+  if (found == types_.end()) {
+    return {};
+  }
+  std::set<member_id> excluded = found->second.excluded;
+  if (found->second.is_excluded) {
+    excluded.insert(self_.member);
+  }
+  return excluded;
+}
+
+std::vector<host_journals> node_journals::other_hosts_of(const std::string& type) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = types_.find(type);
+  if (found == types_.end()) {
+    return {};
+  }
+  std::vector<host_journals> others;
+  bool is_older = true;
+  for (const member_id each : found->second.hosts) {
+    is_older = is_older && each != self_.member;
+    if (each == self_.member || !addresses_.contains(each)) {
+      continue;
+    }
+    others.push_back({each, addresses_.at(each), is_older});
+    if (const auto record = found->second.others.find(each);
+        record != found->second.others.end() && record->second.cluster_id == self_.cluster_id) {
+      others.back().journal_ids = record->second.journal_ids;
     }
   }
-  for (const std::string& address : addresses) {
-    log_.error(
-        "another member keeps these entities in another journal, so they lose their state when "
-        "they move; give all nodes the same journal",
-        {{"type", type}, {"address", address}});
-    on_mismatch_({type, address});
-  }
+  return others;
 }
 
 std::vector<std::pair<member_id, const journal_record*>> node_journals::records_of(

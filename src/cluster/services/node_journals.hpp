@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "casty/cluster/members.hpp"
-#include "casty/runtime/log.hpp"
 #include "cluster/state/cluster_service.hpp"
 #include "net/transport/transport.hpp"
 
@@ -83,15 +82,26 @@ struct type_hosts {
   std::uint64_t journal_id = 0;  // that id
 };
 
+/// Another host of a type, and the ids of the journals that it has published.
+struct host_journals {
+  member_id member = 0;
+  std::string address = {};
+  bool is_older = false;  // than this node, as a host
+  std::vector<std::uint64_t> journal_ids = {};
+};
+
 /// @thread  The network's, except where noted.
 class node_journals {
  public:
-  using mismatch_handler = std::function<void(const journal_mismatch& event)>;
+  using exclusion_handler = std::function<void(const std::string& type)>;
 
-  node_journals(logger log, net::transport& transport, service_host& host)
-      : log_(std::move(log)), transport_(transport), host_(host) {}
+  node_journals(net::transport& transport, service_host& host)
+      : transport_(transport), host_(host) {}
 
-  void on_mismatch(mismatch_handler handler) { on_mismatch_ = std::move(handler); }
+  /// The handler is called when `excluded_hosts` of a type may have changed.
+  void on_exclusion(exclusion_handler handler) { on_exclusion_ = std::move(handler); }
+  /// The members that must get no shards of the type: see `publish_exclusion`.
+  [[nodiscard]] std::set<member_id> excluded_hosts(const std::string& type) const;
   void update(const cluster_state& agreed, member_id self);
   /// @returns  False for a record of another feature.
   bool record_changed(member_id writer, const std::string& key, const std::string* value);
@@ -104,6 +114,11 @@ class node_journals {
 
   [[nodiscard]] claimant self() const;
   [[nodiscard]] type_hosts hosts_of(const std::string& type) const;
+  /// The oldest one first.
+  [[nodiscard]] std::vector<host_journals> other_hosts_of(const std::string& type) const;
+  /// This node is a host, but runs no entities, because another host has them in another journal.
+  /// The agreed log cannot withdraw a host.
+  void publish_exclusion(const std::string& type, bool is_excluded);
   /// Whether this cluster may take a journal back from the cluster that has this claim.
   [[nodiscard]] bool may_replace(const std::string& type, std::uint64_t cluster_id,
                                  std::uint64_t claim_key) const;
@@ -136,7 +151,8 @@ class node_journals {
     std::vector<member_id> hosts = {};
     journal_record own = {};
     std::map<member_id, journal_record> others = {};
-    std::set<member_id> mismatches = {};  // that were reported
+    bool is_excluded = false;
+    std::set<member_id> excluded = {};  // of the others
     projection_record own_projections = {};
     std::map<member_id, projection_record> projections = {};  // of the others
     std::map<member_id, deletion_holds> holds = {};           // 0: of this node
@@ -149,15 +165,13 @@ class node_journals {
   /// This node has left its cluster for another one, so the claims of that cluster do not count.
   void cluster_given_up(std::uint64_t cluster_id);
   void add_pinned_files(const std::string& type, std::set<std::string> addresses);
-  void report_mismatches(const std::string& type);
   /// The records of this cluster, the own one first. The caller holds the lock.
   [[nodiscard]] std::vector<std::pair<member_id, const journal_record*>> records_of(
       const std::string& type) const;
 
-  logger log_;
   net::transport& transport_;
   service_host& host_;
-  mismatch_handler on_mismatch_ = [](const journal_mismatch&) {};
+  exclusion_handler on_exclusion_ = [](const std::string& /*type*/) {};
 
   mutable std::mutex mutex_;  // only the network's thread changes the members below
   claimant self_;

@@ -68,10 +68,7 @@ void node_shards::open(const casty::detail::shard_type_options& type,
   transport_.post([this, type, observer = std::move(observer)] {
     open_type& opened = types_[type.name];
     opened = {.options = type, .observer = observer};
-    unused_.postpone();
-    if (type.strategy) {
-      strategies_[type.name] = checked_strategy(log_, type);
-    }
+    choose_strategy(type.name);
     if (self_ != 0) {
       begin(type.name, opened);
     }
@@ -80,6 +77,21 @@ void node_shards::open(const casty::detail::shard_type_options& type,
     }
     report_obstacles();
   });
+}
+
+void node_shards::choose_strategy(const std::string& type) {
+  const auto opened = types_.find(type);
+  shard_strategy strategy = opened != types_.end() && opened->second.options.strategy
+                                ? checked_strategy(log_, opened->second.options)
+                                : shard_strategy();
+  if (std::set<member_id> excluded = journals_.excluded_hosts(type); !excluded.empty()) {
+    strategy = without_hosts(std::move(strategy), std::move(excluded));
+  }
+  if (strategy) {
+    strategies_[type] = std::move(strategy);
+  } else {
+    strategies_.erase(type);
+  }
 }
 
 std::shared_ptr<casty::detail::shard_observer> node_shards::find(std::string_view type) {
@@ -107,16 +119,6 @@ std::optional<bool> node_shards::is_in_memory(const std::string& type) {
 std::vector<std::string> node_shards::type_names() {
   const std::lock_guard lock(mutex_);
   return transformed(observers_, [](const auto& each) { return each.first; });
-}
-
-void node_shards::warn_if_unused(found_data found) {
-  if (!found.types.empty()) {
-    transport_.post([this, found = std::move(found)] { unused_.add(found); });
-  }
-}
-
-void node_shards::cancel_unused_warning(std::string type) {
-  transport_.post([this, type = std::move(type)] { unused_.forget(type); });
 }
 
 void node_shards::survey(std::function<void(placed_types)> done) {

@@ -24,7 +24,6 @@
 #include "cluster/services/node_copies.hpp"
 #include "cluster/services/node_journals.hpp"
 #include "cluster/services/shard_allocator.hpp"
-#include "cluster/services/unused_data.hpp"
 #include "cluster/state/cluster_service.hpp"
 #include "net/transport/transport.hpp"
 
@@ -62,6 +61,7 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
         copies_(copies),
         journals_(journals) {
     copies_.on_obstacle([this] { report_obstacles(); });
+    journals_.on_exclusion([this](const std::string& type) { choose_strategy(type); });
   }
 
   // shard_directory
@@ -116,9 +116,6 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   [[nodiscard]] std::vector<std::string> type_names();
   /// Calls `done` on the network's thread, with all types of the cluster.
   void survey(std::function<void(placed_types)> done);
-  /// See `unused_data`.
-  void warn_if_unused(found_data found);
-  void cancel_unused_warning(std::string type);
   /// 0 if no member uses the type.
   [[nodiscard]] std::uint32_t num_shards_in_use(const std::string& type);
 
@@ -137,10 +134,6 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   }
   /// See `shard_observer::flush`.
   void flush(const std::shared_ptr<void>& hold);
-  /// See `clustered_actor_system::started`.
-  void program_started() {
-    unused_.program_started([this](const std::string& type) { return types_.contains(type); });
-  }
 
   // cluster_service
   void state_changed(const cluster_state& state, member_id self) override;
@@ -176,6 +169,7 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   void propose_use(const std::string& name, const open_type& type);
   void propose_for_journal(const std::string& name, const change& wanted);
   void find_table_obstacle(const cluster_state& state, const std::string& name, open_type& type);
+  void choose_strategy(const std::string& type);
   void report_obstacles();
   void report_members(const std::vector<member_id>& former_members);
   void update(const cluster_state& state, const std::string& name, open_type& type);
@@ -199,9 +193,6 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   shard_strategies strategies_;
   member_names names_{log_, host_};
   lone_copies lone_copies_{log_, transport_};
-  unused_data unused_{log_, transport_, [this](const std::string& type) {
-                        return types_.contains(type) || num_shards_in_use(type) != 0;
-                      }};
   std::uint64_t last_change_ = 0;  // the index of the newest command
 
   using shard_key = std::pair<std::string, std::uint32_t>;  // the type and the number

@@ -407,6 +407,29 @@ std::vector<leader_duty::addressed_message> shard_allocator::take_messages(
   });
 }
 
+shard_strategy without_hosts(shard_strategy strategy, std::set<member_id> excluded) {
+  return [strategy = std::move(strategy), excluded = std::move(excluded)](
+             const std::vector<cluster_member>& members, const std::vector<member_id>& owners) {
+    std::vector<cluster_member> allowed = members;
+    std::erase_if(allowed, [&](const cluster_member& each) { return excluded.contains(each.id); });
+    if (allowed.empty()) {
+      return owners;
+    }
+    std::vector<member_id> wanted = strategy ? strategy(allowed, owners) : owners;
+    wanted.resize(owners.size());
+    const auto is_allowed = [&](member_id id) {
+      return std::ranges::count(allowed, id, &cluster_member::id) != 0;
+    };
+    for (std::size_t shard = 0; shard < wanted.size(); ++shard) {
+      if (!is_allowed(wanted[shard])) {
+        wanted[shard] =
+            is_allowed(owners[shard]) ? owners[shard] : allowed[shard % allowed.size()].id;
+      }
+    }
+    return wanted;
+  };
+}
+
 shard_strategy checked_strategy(const logger& log, const casty::detail::shard_type_options& type) {
   return [=, has_failed = false](const std::vector<cluster_member>& members,
                                  const std::vector<std::uint64_t>& owners) mutable {

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -74,6 +75,11 @@ class shard_allocator final : public leader_duty {
   duration request_at_ = {};
   std::uint64_t settled_at_ = 0;  // the index of a state in which no replicated shard must move
 };
+
+/// A strategy that takes all shards from the excluded members, and spreads them over the others.
+///
+/// @param strategy  Decides first, and sees only the other members. May be empty.
+[[nodiscard]] shard_strategy without_hosts(shard_strategy strategy, std::set<member_id> excluded);
 
 /// The strategy of a type. If it fails, it has no effect, and its first failure is logged.
 [[nodiscard]] shard_strategy checked_strategy(const logger& log,

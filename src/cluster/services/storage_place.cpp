@@ -14,10 +14,14 @@ namespace {
 constexpr const char* data_dir_extension = ".cluster";
 
 // A line without its end was not written completely, and counts as missing.
+std::string next_line(std::istream& record) {
+  std::string line;
+  return std::getline(record, line).good() ? line : "";
+}
+
 std::string line_in(const std::filesystem::path& record) {
   std::ifstream file(record);
-  std::string line;
-  return std::getline(file, line).good() ? line : "";
+  return next_line(file);
 }
 
 }  // namespace
@@ -89,11 +93,18 @@ std::string find_data_dir_beside(const std::string& file, const std::string& add
   return {};
 }
 
-void record_address(const std::string& data_dir, const std::string& address) {
-  const std::filesystem::path record = std::filesystem::path(data_dir) / "address.txt";
-  if (line_in(record) != address) {
-    std::ofstream(record) << address << '\n';
-  }
+std::string agreed_log_file_of(const std::string& data_dir) {
+  return (std::filesystem::path(data_dir) / "cluster.db").string();
+}
+
+node_addresses recorded_addresses(const std::string& data_dir) {
+  std::ifstream file(std::filesystem::path(data_dir) / "address.txt");
+  return {next_line(file), next_line(file)};  // braces evaluate from left to right
+}
+
+void record_addresses(const std::string& data_dir, const node_addresses& addresses) {
+  std::ofstream(std::filesystem::path(data_dir) / "address.txt") << addresses.listening << '\n'
+                                                                 << addresses.advertised << '\n';
 }
 
 }  // namespace casty::cluster

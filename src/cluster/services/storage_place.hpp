@@ -27,9 +27,21 @@ void check_folder_of_storage(const std::string& path);
 void record_storage(const std::string& data_dir, const std::string& storage);
 
 [[nodiscard]] std::string default_data_dir_of(const std::string& file);
-/// A default `data_dir` in the folder of `file` that has recorded this address; empty if none has.
+/// A default `data_dir` in the folder of `file` whose node has listened at this address, or empty.
 [[nodiscard]] std::string find_data_dir_beside(const std::string& file, const std::string& address);
+[[nodiscard]] std::string agreed_log_file_of(const std::string& data_dir);
+
+/// HOST:PORT of a node, as its options name them.
+struct node_addresses {
+  std::string listening = {};
+  std::string advertised = {};
+
+  friend bool operator==(const node_addresses&, const node_addresses&) = default;
+};
+
+/// Of the previous start. One that is not known is empty.
+[[nodiscard]] node_addresses recorded_addresses(const std::string& data_dir);
 /// Ignores failures, like `record_storage`.
-void record_address(const std::string& data_dir, const std::string& address);
+void record_addresses(const std::string& data_dir, const node_addresses& addresses);
 
 }  // namespace casty::cluster

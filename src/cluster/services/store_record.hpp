@@ -120,9 +120,8 @@ struct operator_order {
 /// A node that may have a store which the cluster lacks.
 struct awaited_node {
   std::string address = {};
-  std::string reason = {};       // a phrase that follows the address
-  bool may_come = true;          // it runs, so its data may be on its way
-  bool counts_as_empty = false;  // it has only been silent, but for long
+  std::string reason = {};  // a phrase that follows the address
+  bool may_come = true;     // it runs, so its data may be on its way
 
   friend bool operator==(const awaited_node&, const awaited_node&) = default;
 };

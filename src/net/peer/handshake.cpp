@@ -161,9 +161,10 @@ std::string called(const node_identity& node) {
 
 std::optional<refusal> objection_to_client(const node_credentials& terms, const hello_body& to) {
   if (terms.client_secret.empty() && (to.has_secret || !terms.secret.empty())) {
-    return refusal{refusal_reason::secret_expected,
-                   terms.self.address + " has no client_secret; set it on the members" +
-                       (terms.secret.empty() ? ", or remove the secret of the client" : "")};
+    return refusal{
+        refusal_reason::secret_expected,
+        terms.self.address + " has no client_secret; set it on the members" +
+            (terms.secret.empty() ? ", or remove the secret of the client, and set insecure" : "")};
   }
   if (!to.has_secret && !terms.client_secret.empty()) {
     return refusal{refusal_reason::secret_expected,
@@ -276,13 +277,14 @@ std::optional<refusal> handshake_side::objection_to_name(const node_identity& pe
 }
 
 refusal handshake_side::secrets_differ() const {
+  const char* const hint = "; without the option secret, each user has a different default one";
   if (is_client_address(claimed_peer_->peer.address)) {
-    return {refusal_reason::secret_wrong,
-            "the secret of the client is not the client_secret of " + credentials_.self.address};
+    return {refusal_reason::secret_wrong, "the secret of the client is not the client_secret of " +
+                                              credentials_.self.address + hint};
   }
   return {refusal_reason::secret_wrong, credentials_.self.address + " and " +
                                             claimed_peer_->peer.address +
-                                            " have different secrets"};
+                                            " have different secrets" + hint};
 }
 
 dialer::dialer(const node_credentials& terms, lane lane, std::uint64_t session, const nonce& nonce,

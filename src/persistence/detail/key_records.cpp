@@ -46,6 +46,10 @@ constexpr std::uint64_t read_marker_schema = 2;
 // A key with this bit flipped in its `schema` has the hash of `fields_with_entities`.
 constexpr std::uint64_t entity_refs_bit = 4;
 
+bool has_entity_refs(const request_scope& request) noexcept {
+  return request.operations().encode_with_entities != nullptr;
+}
+
 std::uint64_t fields_with_entities(const request_scope& request, const void* message) {
   wire::byte_buffer bytes;
   request.operations().encode_with_entities(bytes, message);
@@ -53,8 +57,7 @@ std::uint64_t fields_with_entities(const request_scope& request, const void* mes
 }
 
 bool has_other_fields(const key_entry& known, const request_scope& request, const void* message) {
-  if (request.operations().encode_with_entities != nullptr &&
-      known.kind.schema == (request.key().schema ^ entity_refs_bit)) {
+  if (has_entity_refs(request) && known.kind.schema == (request.key().schema ^ entity_refs_bit)) {
     return known.fields != fields_with_entities(request, message);
   }
   return known.kind.schema == request.key().schema && known.fields != request.key().fields;
@@ -130,24 +133,10 @@ bool key_records::is_half_full(key_budget budget, const message_limits& limits) 
   return 2 * used.keys >= limits.keys_max || 2 * charged_bytes(used) >= bytes_max;
 }
 
-bool key_records::compares_entities(const request_scope& request) const noexcept {
-  return request.operations().encode_with_entities != nullptr &&
-         system_->safe.compares_entity_refs.is_on();
-}
-
 // It comes before the handler, which may move from the message.
 void key_records::note_compared_fields(const request_scope& request, const void* message) {
-  const std::string_view name = request.operations().name;
-  compared_fields_ = request.key().fields;
-  if (compares_entities(request)) {
-    compared_fields_ = fields_with_entities(request, message);
-  } else if (request.operations().encode_with_entities != nullptr &&
-             system_->measures.is_first_report(std::string("uncompared refs ").append(name))) {
-    system_->log.write(log_level::info,
-                       "idempotency keys do not compare the entity refs of this request; set the "
-                       "edition, or safe_defaults::compares_entity_refs",
-                       {{"message", name}});
-  }
+  compared_fields_ =
+      has_entity_refs(request) ? fields_with_entities(request, message) : request.key().fields;
 }
 
 // Fields are compared only between equal schemas, so that a message can gain a field.
@@ -189,7 +178,7 @@ stored_value key_records::add(const request_scope& request, request_records::rep
                               key_budget budget, wall_ms now) {
   const key_hash key{request.key().high, request.key().low};
   const std::uint64_t schema =
-      request.key().schema ^ (compares_entities(request) ? entity_refs_bit : 0);
+      request.key().schema ^ (has_entity_refs(request) ? entity_refs_bit : 0);
   key_entry added{key, now, compared_fields_};
   added.kind = {type_named(request.operations().name), {}, schema, budget};
   if (given) {

@@ -53,7 +53,6 @@ class key_records {
   [[nodiscard]] bool is_half_full(key_budget budget, const message_limits& limits) const noexcept;
 
  private:
-  [[nodiscard]] bool compares_entities(const request_scope& request) const noexcept;
   void note_compared_fields(const request_scope& request, const void* message);
   void update_meter() noexcept;
 

@@ -19,7 +19,6 @@ namespace {
 
 constexpr std::uint32_t blocking_attempts_max = 1024;
 constexpr std::uint32_t attempts_max = 100'000;
-constexpr std::uint32_t safe_abandoned_max = 64;  // safe_defaults.hpp states it
 
 void run_attempt(const performer& function, const attempt_order& order, cell* actor,
                  const actor_ref<attempt_ended>& runner) {
@@ -123,9 +122,7 @@ void attempt_slots::start(std::uint64_t number, stored_message call, const std::
 bool attempt_slots::abandon(std::uint64_t number) {
   attempt& hung = attempts_.at(number);
   CASTY_CHECK(!hung.is_abandoned, "an attempt gives up its slot once");
-  const std::uint32_t chosen = function_->options.abandoned_max;
-  const bool has_default = chosen == 0 && system_of(actor_)->safe.frees_hung_slots.is_on();
-  if (abandoned_ >= (has_default ? safe_abandoned_max : chosen)) {
+  if (abandoned_ >= function_->options.abandoned_max) {
     return false;
   }
   hung.is_abandoned = true;

@@ -511,10 +511,6 @@ void call_table::review_timeouts() {
     if (tracked_call* const call = find(each.reminder_key);
         call != nullptr && call->is(call_phase::running)) {
       monitor_.attempt_hangs(call->offer, is_abandoned);
-      // Without the option, the retries of one call must not use up the default limit.
-      if (is_abandoned && options().abandoned_max != 0) {
-        pause(*call);
-      }
     }
   }
   if (next != duration::max()) {

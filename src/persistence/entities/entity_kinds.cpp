@@ -50,8 +50,7 @@ entity_kind make_kind(const kind_settings& settings) {
   // The name for a hosted type is that of its part 0, so drop_type.sql of each release deletes it.
   const bool is_hosted = settings.versions.is_hosted;
   kind.is_hosted = is_hosted;
-  kind.corrects_snapshots = kind.cache && settings.versions.is_corrected;
-  kind.lacks_replay_version = kind.cache && is_hosted && settings.versions.depends_on_build();
+  kind.lacks_replay_version = kind.cache && is_hosted && !settings.versions.replay;
   kind.names = std::make_shared<stored_names>(
       std::string(names_prefix) +
           (is_hosted ? settings.system + '/' + settings.type + ":0" : settings.type),

@@ -60,11 +60,9 @@ std::string field_names_of_state(const entity_code& code) {
 }
 
 std::string text_of_handlers(const entity_code& code, const handler_versions& versions) {
-  if (versions.depends_on_build()) {
-    return "build " + std::to_string(hash_of_loaded_code()) + ' ' + versions.program;
-  }
-  return versions.replay ? "replay " + field_names_of_state(code) + ' ' + *versions.replay
-                         : "corrected " + field_names_of_state(code);
+  return versions.replay
+             ? "replay " + field_names_of_state(code) + ' ' + *versions.replay
+             : "build " + std::to_string(hash_of_loaded_code()) + ' ' + versions.program;
 }
 
 stored_type label_with_hash(const wire::type_label& state, const std::string& hashed) {

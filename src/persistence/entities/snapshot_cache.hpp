@@ -4,8 +4,7 @@
 /// A snapshot keeps the result of the event handlers that made it. So a default snapshot has a hash
 /// in its name, "casty.cache/HASH/STATE", which stands for these handlers and the initial state. A
 /// program with another hash takes it for one of another type, and replays the events. Earlier
-/// releases do that, too. If the walk corrects the snapshots of a type, the hash need not cover the
-/// handlers.
+/// releases do that, too.
 #pragma once
 
 #include <cstdint>
@@ -24,10 +23,6 @@ struct handler_versions {
   /// Each actor of `stored_in` may have its own initial state. The process and the journal keep
   /// every label, so the label covers the initial state only for a hosted type.
   bool is_hosted = false;
-  /// The walk corrects the states of former handlers, so the label stays the same without `replay`.
-  bool is_corrected = false;
-
-  [[nodiscard]] bool depends_on_build() const noexcept { return !replay && !is_corrected; }
 };
 
 struct state_hash {
@@ -44,7 +39,7 @@ struct state_hash {
 [[nodiscard]] std::optional<stored_type> state_in_cache(const stored_type& snapshot);
 /// Whether the events of an entity of this kind may replace such a snapshot, if they all exist.
 [[nodiscard]] inline bool events_may_replace(const entity_kind& kind, const stored_type& snapshot) {
-  return kind.corrects_snapshots || state_in_cache(snapshot).has_value();
+  return kind.cache.has_value() || state_in_cache(snapshot).has_value();
 }
 
 }  // namespace casty::detail

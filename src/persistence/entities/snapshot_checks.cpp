@@ -34,7 +34,7 @@ void check_unversioned_history(const entity_base& entity, const entity_log& log)
     logger(system_of(log.actor()))
         .warning(
             "each deployment replays all events of this type, which delays its requests; set "
-            "replay_version, or let the walk correct the snapshots, as it does with the edition",
+            "replay_version, or replays_in_background",
             {{"type", instance->kind->meter->type},
              {"entity", log.id()},
              {"records", log.sequence()}});

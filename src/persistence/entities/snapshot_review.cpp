@@ -128,9 +128,6 @@ task<reviewed_snapshot> confirm_difference(const replay_source* source, std::uin
   if (!second || !first.matches(second->hash)) {
     co_return reviewed_snapshot{snapshot_finding::unrepeatable};
   }
-  if (!source->instance.kind->corrects_snapshots) {
-    co_return reviewed_snapshot{snapshot_finding::stale};
-  }
   auto replacing = with_replacement(source, &again, snapshot_finding::stale);
   co_return co_await replacing;
 }
@@ -141,7 +138,7 @@ task<reviewed_snapshot> review_snapshot(const replay_source* source) {
   const entity_kind& kind = *source->instance.kind;
   auto loading = load_newest(source);
   std::optional<stored_snapshot> stored = co_await loading;
-  if (!stored || !events_may_replace(kind, stored->state.type)) {
+  if (!stored) {
     co_return reviewed_snapshot();
   }
   spare_replay replay(*source);
@@ -161,9 +158,6 @@ task<reviewed_snapshot> review_snapshot(const replay_source* source) {
   }
   // Such a difference is not worth a report, but it may also be two fields with swapped values.
   if (replayed->matches(*loaded)) {
-    if (!kind.corrects_snapshots) {
-      co_return reviewed_snapshot();
-    }
     auto replacing = with_replacement(source, &replay, snapshot_finding::reordered);
     co_return co_await replacing;
   }

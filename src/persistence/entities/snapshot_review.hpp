@@ -22,7 +22,7 @@ enum class snapshot_finding : std::uint8_t {
 
 struct reviewed_snapshot {
   snapshot_finding finding = snapshot_finding::none;
-  /// For a discarded snapshot, and for a reordered or stale one of a type that corrects it.
+  /// For a snapshot that is discarded, reordered or stale.
   std::optional<stored_snapshot> replacement = {};
   std::string reason = {};  // for `unreplayable`
 };

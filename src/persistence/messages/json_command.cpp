@@ -107,8 +107,7 @@ void json_command::decode(std::string_view json, message_readers readers,
     reply_form_ = asking.parts.front();
   }
   require_json_form(request, "", {});
-  const std::string bytes =
-      wire::read_request(request, json, wire::omitted_fields::initialized).bytes;
+  const std::string bytes = wire::read_request(request, json, wire::omitted_fields::empty).bytes;
   reply_ = std::move(reply);
   wire::input_archive archive;
   archive.begin(std::as_bytes(std::span(bytes)), wire::missing_fields::marked, &reply_->resolver());

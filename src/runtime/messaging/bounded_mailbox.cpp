@@ -430,18 +430,8 @@ ask_state* block_until_permit(envelope* message, void* callback,
   return block;
 }
 
-// The cell of an actor that has ended may belong to another system, so the sender's one comes
-// first.
 errc refusal_of_stopped(const actor_handle& to) noexcept {
-  if (load(to.actor->generation) == to.generation) {
-    return errc{};
-  }
-  bool is_reported = false;
-  const worker* const sender = worker::current();
-  use_system_of(
-      sender != nullptr ? *sender->inbox : *home_of(to.actor),
-      [&](system_services& system) { is_reported = system.safe.reports_stopped_receiver.is_on(); });
-  return is_reported ? errc::dead_target : errc{};
+  return load(to.actor->generation) == to.generation ? errc{} : errc::dead_target;
 }
 
 void end_blocked_send(ask_state* offered) noexcept { release_asker(offered); }

@@ -8,7 +8,6 @@
 #include <string>
 #include <utility>
 
-#include "casty/config/safe_defaults.hpp"
 #include "casty/config/shared_configuration.hpp"
 #include "casty/runtime/platform.hpp"
 #include "casty/runtime/system.hpp"
@@ -75,7 +74,6 @@ struct system_services {
   alignas(actor_system*) unsigned char facade[sizeof(void*)];
   const std::string name;
   const shared_configuration config;
-  safe_defaults safe;  // each flag is set; constant once the workers run
   casty::platform platform;
   std::shared_ptr<default_platform> owned_platform;  // null if another one was given
   name_table names;
@@ -92,7 +90,6 @@ struct system_services {
   std::atomic<bool> has_run_hooks{false};  // the first phase of the termination has ended
   std::atomic<bool> terminated{false};  // no actor can be spawned any more
   // A warning was logged that the configuration cannot supervise some actors.
-  std::atomic<bool> has_logged_uncopyable{false};
   // Further asks of threads to entities fail: see `client_options::requests_max`.
   std::uint64_t open_requests_max = UINT64_MAX;
   left_out_lines left_out;

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "casty/config/settings.hpp"
-#include "config/edition.hpp"
 #include "runtime/memory/brief_wait.hpp"
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/scheduler/suspended_handlers.hpp"
@@ -45,11 +44,6 @@ engine::engine(const system_options& options, const casty::platform& requested,
     throw error(errc::bad_name, quoted_name(name) +
                                     " is not a valid name of a system; use 1 to 127 ASCII letters, "
                                     "digits, '-', '_' and '.'");
-  }
-  safe = resolve_edition(options.edition, options.safe_defaults, options.config);
-  if (const configuration* const file = options.config.get();
-      file != nullptr && !file->likely_mistakes.empty() && safe.refuses_doubtful_config.is_on()) {
-    throw error(errc::bad_argument, file->likely_mistakes.front());
   }
   constexpr unsigned workers_max = 1024;
   if (options.workers > workers_max) {

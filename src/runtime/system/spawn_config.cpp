@@ -30,22 +30,6 @@ void supervise_by(const one_for_one_strategy& strategy, behavior_base& first) {
   first = std::move(made);
 }
 
-// A policy has no effect without a capacity, so the code hardly means to remove the configured one.
-std::uint32_t capacity_for_policy(system_services& system, const actor_settings& configured,
-                                  std::string_view name) {
-  const std::uint32_t capacity = configured.mailbox.capacity.value_or(0);
-  if (capacity == 0 || system.safe.keeps_configured_capacity.is_on()) {
-    return capacity;
-  }
-  if (system.measures.is_first_report("removed capacity")) {
-    system.log.write(log_level::warning,
-                     "a mailbox has no limit, because its options set overflow without a capacity, "
-                     "and so replace the configured capacity; set the capacity in the code, too",
-                     {{"name", name}, {"configured", capacity}});
-  }
-  return 0;
-}
-
 }  // namespace
 
 system_setup settings_of(const system_options& requested) {
@@ -74,7 +58,8 @@ spawn_options configure(system_services& system, behavior_base& first, std::stri
   if (made.mailbox.capacity == mailbox::as_configured) {
     made.mailbox = mailbox_of(configured).value_or(mailbox{});
   } else if (made.mailbox.capacity == 0 && made.mailbox.overflow != mailbox().overflow) {
-    made.mailbox.capacity = capacity_for_policy(system, configured, name);
+    // A policy has no effect without a capacity, so the code does not mean to remove that.
+    made.mailbox.capacity = configured.mailbox.capacity.value_or(0);
   }
   if (made.dispatcher == dispatcher::as_configured) {
     made.dispatcher = configured.dispatcher.value_or(dispatcher::shared);
@@ -83,13 +68,12 @@ spawn_options configure(system_services& system, behavior_base& first, std::stri
     return made;
   }
   if (const std::optional<one_for_one_strategy> strategy = strategy_of(configured)) {
-    if (is_copyable(first)) {
-      supervise_by(*strategy, first);
-    } else if (!system.has_logged_uncopyable.exchange(true, std::memory_order_relaxed)) {
-      system.log.write(log_level::warning,
-                       "configured supervision is not applied: the behavior cannot be copied",
-                       {{"name", name}});
+    if (!is_copyable(first)) {
+      throw error(errc::not_copyable,
+                  "the configuration supervises this actor, but its behavior cannot be copied for "
+                  "a restart; create it in behaviors::setup");
     }
+    supervise_by(*strategy, first);
   }
   return made;
 }

@@ -95,11 +95,14 @@ class gate {
     const bool is_checked = settings_.checked && &**settings_.checked == &*store;
     const bool is_watched = settings_.may_move && number <= published_journals_max;
     const bool is_accepted = settings_.accepted && &**settings_.accepted == &*store;
+    const bool is_adopted =
+        number == 1 && settings_.may_move && !settings_.accepted && !settings_.guard.is_replicated;
     const journal_status refusal = is_accepted ? journal_status() : settings_.guard.check(store);
     const detail::actor_handle actor = detail::spawn_own_child(
         detail::ref_access::get(ctx_.self()).actor,
         journal_keeper({settings_.type, settings_.services, weak, is_checked, is_watched, report,
-                        settings_.guard, refusal, is_accepted && is_pinned_file(store)}),
+                        settings_.guard, refusal, is_accepted && is_pinned_file(store),
+                        is_adopted}),
         {}, {.home = detail::own_home::beside_network});
     const known_keeper added{weak, number, detail::ref_access::make<keeper_messages>(actor)};
     return keepers_.emplace(&*store, added).first->second;
@@ -140,6 +143,10 @@ class gate {
                                    .is_checked = settings_.checked.has_value(),
                                    .problem = closure_};
     const bool has_ids = settings_.may_move && last_number_ <= published_journals_max;
+    const bool is_excluded = reports_.contains(1) && reports_.at(1).is_excluded;
+    if (std::exchange(is_excluded_, is_excluded) != is_excluded) {
+      settings_.services->journals.publish_exclusion(settings_.type, is_excluded);
+    }
     std::size_t count = 0;
     for (const auto& [number, report] : reports_) {
       if (++count > published_journals_max) {
@@ -149,7 +156,7 @@ class gate {
         continue;
       }
       record.checked_id = number == checked_ ? report.journal_id : record.checked_id;
-      if (has_ids && report.journal_id != 0) {
+      if (has_ids && report.journal_id != 0 && !report.is_excluded) {
         record.journal_ids.push_back(report.journal_id);
       }
       if (report.successor != 0) {
@@ -170,6 +177,7 @@ class gate {
   std::uint64_t checked_ = 0;  // the number of its keeper
   std::map<std::uint64_t, keeper_report> reports_;
   std::string closure_;
+  bool is_excluded_ = false;
   cluster::journal_record published_;
 };
 

@@ -12,6 +12,7 @@
 #include "persistence/claim_lister.hpp"
 #include "runtime/actor/journal_times.hpp"
 #include "runtime/services/system_services.hpp"
+#include "sharding/storage/adopted_journal.hpp"
 #include "sharding/storage/database_guard.hpp"
 #include "sharding/storage/journal_claims.hpp"
 #include "sharding/storage/prefix_check.hpp"
@@ -87,6 +88,11 @@ class keeper {
   task<behavior<keeper_messages>> review() {
     const std::shared_ptr<event_journal> locked = settings_.journal.lock();
     watch_later();
+    if (locked == nullptr && adopted_.has_rival()) {  // each entity has its own journal
+      adopted_ = {};
+      mismatch_.clear();
+      report(settings_.services->journals.self());
+    }
     if (locked == nullptr || settings_.services->journals.self().member == 0) {
       co_return behaviors::same;
     }
@@ -129,6 +135,12 @@ class keeper {
       co_return admission{.status = settings_.refusal};
     }
     for (detail::retry_schedule polls(poll_pauses);;) {
+      // A host publishes its journal after its claim, so a later load of that journal has the
+      // claim.
+      const std::vector<cluster::host_journals> others =
+          settings_.is_adopted ? settings_.services->journals.other_hosts_of(settings_.type)
+                               : std::vector<cluster::host_journals>();
+      is_loaded_ = is_loaded_ && !adopted_journal::is_in_doubt(others, claims_);
       const bool is_fresh = !is_loaded_;
       if (is_fresh) {
         auto loading = load(store);
@@ -149,14 +161,12 @@ class keeper {
         }
         continue;  // time has passed
       }
-      report(request.self);
-      if (lacks_pinned_data()) {
-        co_return admission{.status = refuse_new_file(request.self)};
+      if (journal_status status = check_place(others, request.self); status.failed()) {
+        co_return admission{.status = std::move(status)};
       }
-      if (std::string refusal = database_.refusal(); !refusal.empty()) {
-        co_return admission{.status = {errc::conflict, std::move(refusal)}};
-      }
-      const bool awaits_records = settings_.is_pinned_file && awaits_pinned_gossip(request.self);
+      const bool awaits_records = settings_.is_pinned_file
+                                      ? awaits_pinned_gossip(request.self)
+                                      : adopted_.awaits_older_hosts(others, now());
       const claim_step step = awaits_records ? claim_step{wait} : next_step(claims_, request);
       if (step.next == admit || (token == nullptr && step.next == raise)) {
         const auto first = std::ranges::find(claims_, request.self.cluster_id, &claim::cluster_id);
@@ -181,6 +191,27 @@ class keeper {
         co_await sleeping;
       }
     }
+  }
+
+  // Whether this journal may be the one with the data of the type.
+  [[nodiscard]] journal_status check_place(const std::vector<cluster::host_journals>& others,
+                                           const cluster::claimant& self) {
+    const bool had_rival = adopted_.has_rival();
+    adopted_.compare(others, claims_, claim_of(claims_, self.cluster_id) != nullptr);
+    if (adopted_.has_rival() && !had_rival) {
+      report_other_journal(adopted_.rival_address());
+    } else if (had_rival && !adopted_.has_rival()) {
+      mismatch_.clear();
+    }
+    report(self);
+    if (adopted_.has_rival()) {
+      return {errc::unavailable, mismatch_};
+    }
+    if (lacks_pinned_data()) {
+      return refuse_new_file(self);
+    }
+    std::string refusal = database_.refusal();
+    return refusal.empty() ? journal_status() : journal_status{errc::conflict, std::move(refusal)};
   }
 
   task<journal_status> check_prefix(const journal& store) {
@@ -295,6 +326,13 @@ class keeper {
 
   // After a lost race or an unknown outcome, the next load shows what counts.
   task<journal_status> append_claim(const journal& store, claim appended) {
+    if (claims_.empty() && settings_.guard.renaming != nullptr) {
+      auto checking = check_other_names(store);
+      if (journal_status status = co_await checking; status.failed()) {
+        is_loaded_ = false;
+        co_return status;
+      }
+    }
     auto storing = detail::ask_journal<journal_status>(self_, [&](reply_to<journal_status> done) {
       store->persist(entity_, claims_.size(), {stored_claim(appended)}, std::move(done));
     });
@@ -309,7 +347,7 @@ class keeper {
           database_.found_empty(appended.journal_id);
         }
       }
-      co_await look_for_other_names(store);
+      adopted_.note_claim(now() + gossip_timeout);
     } else if (status.failure == errc::unavailable) {
       co_await wait_for_journal(status);
     } else if (status.failure != errc::conflict) {
@@ -319,18 +357,20 @@ class keeper {
     co_return journal_status();
   }
 
-  // Only one node ever stores the first claim of a type.
-  task<void> look_for_other_names(const journal& store) {
-    auto* const lister = dynamic_cast<detail::claim_lister*>(&*store);
-    if (lister == nullptr || claims_.size() != 1) {
-      co_return;
+  // A type without a claim is new. The spawn has examined a database only if it could block.
+  task<journal_status> check_other_names(const journal& store) {
+    rename_guard& guard = *settings_.guard.renaming;
+    if (auto* const lister = dynamic_cast<detail::claim_lister*>(&*store)) {
+      auto listing = detail::ask_journal<entity_page>(
+          self_, [&](reply_to<entity_page> done) { lister->list_claims(std::move(done)); });
+      const result<entity_page> page = co_await listing;
+      if (!page || page->status.failed()) {
+        co_return page ? page->status : silence(page.error());
+      }
+      guard.examine_claims(page->entities);
     }
-    auto listing = detail::ask_journal<entity_page>(
-        self_, [&](reply_to<entity_page> done) { lister->list_claims(std::move(done)); });
-    const result<entity_page> page = co_await listing;
-    if (page) {
-      settings_.guard.check_claims(page->entities);
-    }
+    auto checking = guard.await_result(self_);
+    co_return co_await checking;
   }
 
   [[nodiscard]] static journal_status silence(errc failure) {
@@ -414,14 +454,18 @@ class keeper {
       mismatch_.clear();
       shards().host(settings_.type, false);
     } else if (std::exchange(missing_id_, hosts.journal_id) != hosts.journal_id) {
-      mismatch_ = "the journal is not the one of " + hosts.address + ", so no entities run there";
-      ctx_.log().error(
-          "this node runs no entities of a type, because another member keeps them in another "
-          "journal; give all nodes the same journal",
-          {{"type", settings_.type}, {"address", hosts.address}});
-      ctx_.system().event_stream().publish(journal_mismatch{settings_.type, hosts.address});
+      report_other_journal(hosts.address);
     }
     report(settings_.services->journals.self());
+  }
+
+  void report_other_journal(const std::string& address) {
+    mismatch_ = "the journal is not the one of " + address + ", so no entities run there";
+    ctx_.log().error(
+        "this node runs no entities of a type, because another member keeps them in another "
+        "journal; give all nodes the same journal",
+        {{"type", settings_.type}, {"address", address}});
+    ctx_.system().event_stream().publish(journal_mismatch{settings_.type, address});
   }
 
   [[nodiscard]] std::string refusal_text() const {
@@ -446,6 +490,7 @@ class keeper {
       current = {};
     }
     current.cluster_id = self.cluster_id;
+    current.is_excluded = adopted_.has_rival();
     const keeper_report former = std::exchange(reported_, current);
     if (settings_.is_pinned_file && current.journal_id != 0 &&
         current.journal_id != former.journal_id) {
@@ -477,6 +522,7 @@ class keeper {
   std::string entity_;  // whose events are the claims
   bool is_database_;    // the type names this journal, and it is on a server
   database_guard database_;
+  adopted_journal adopted_;
 
   std::vector<claim> claims_;
   bool is_loaded_ = false;

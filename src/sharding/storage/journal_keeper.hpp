@@ -28,6 +28,7 @@ struct keeper_report {
   std::uint64_t journal_id = 0;  // 0: the cluster has no claim
   std::uint64_t successor = 0;   // the key of its claim; 0: none
   std::string problem = {};
+  bool is_excluded = false;  // see `node_journals::publish_exclusion`
 
   friend bool operator==(const keeper_report&, const keeper_report&) = default;
 };
@@ -42,6 +43,7 @@ struct keeper_settings {
   start_guard guard;
   journal_status refusal;  // by the guard; the keeper then stores no claim
   bool is_pinned_file;     // the type has pinned shards, and this is their file on this node
+  bool is_adopted;         // the type has no option `journal`, and its first entity has named this
 };
 
 [[nodiscard]] behavior<keeper_messages> journal_keeper(keeper_settings settings);

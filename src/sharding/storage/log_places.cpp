@@ -5,7 +5,6 @@
 
 #include "casty/runtime/context.hpp"
 #include "casty/runtime/detail/exception_text.hpp"
-#include "core/reject_if.hpp"
 #include "persistence/fenced_snapshots.hpp"
 #include "persistence/log/entity_log.hpp"
 #include "persistence/log/timed_calls.hpp"
@@ -28,13 +27,6 @@ constexpr std::string_view admitting = "becoming the writer";
   throw detail::journal_outage(error(errc::unavailable, "the shard does not belong to this node"));
 }
 
-void check_type_has_journal(const storage_layout& type) {
-  reject_if(!type.stores_events(),
-            "the entities of '" + type.type +
-                "' are event-sourced, but the type has neither a journal nor replicas, so they may "
-                "lose their state in a move; set sharding_options::journal");
-}
-
 pending<journal_status> ask_to_write(const entity_log& log, const journal& store,
                                      const journal_writer& writer) {
   return detail::request_timed<journal_status>(
@@ -48,8 +40,12 @@ pending<journal_status> ask_to_write(const entity_log& log, const journal& store
 task<void> limited_place::open(const entity_log& log, log_admission& admitted,
                                unsigned& own_outages) const {
   access_->check_name(log.actor(), log.id());
-  if (detail::system_of(log.actor())->safe.requires_journal.is_on()) {
-    check_type_has_journal(access_->type().layout());
+  if (rename_guard* const guard = access_->type().renaming();
+      guard != nullptr && guard->is_pending()) [[unlikely]] {
+    auto checking = guard->await_result(log.actor());
+    if (const journal_status status = co_await checking; status.failed()) {
+      throw error(status.failure, status.detail);
+    }
   }
   do {
     while (access_->has(storage_limit::held | storage_limit::closed)) {

@@ -246,6 +246,10 @@ void shard_access::entity_stops(const detail::actor_handle& entity, detail::enti
 // An entity's actor has the id as its name, if that is possible. Otherwise the shard must match.
 void shard_access::check_name(detail::cell* actor, std::string_view entity) const {
   type_->note_events();
+  if (!type_->passivates_all() && detail::fencing_token_of(actor) != nullptr) {
+    const detail::trace_switch untraced;
+    tell(shard_actor_, event_for(&shard::entity_is_stored, detail::handle_of(actor)));
+  }
   const storage_layout& layout = type_->layout();
   if (!layout.name_prefix || parse_own_name(entity)) {
     return;

@@ -166,7 +166,8 @@ class replicated_storage final : public shared_storage {
 
 std::unique_ptr<shard_storage> choose_storage(clustered_actor_system& node,
                                               detail::shard_type_options& type,
-                                              const type_settings& settings) {
+                                              const type_settings& settings,
+                                              std::shared_ptr<rename_guard> renaming) {
   const std::optional<replication::chosen_options>& chosen = settings.replication;
   const cluster::node_services& services = detail::cluster_services_of(node);
   const start_guard guard{.log = node.log(),
@@ -177,7 +178,8 @@ std::unique_ptr<shard_storage> choose_storage(clustered_actor_system& node,
                           .is_data = is_data_protocol(type.protocol),
                           .starts_empty = settings.starts_empty,
                           .name_prefix = settings.name_prefix,
-                          .checks_prefix = settings.checks_prefix};
+                          .checks_prefix = settings.checks_prefix,
+                          .renaming = std::move(renaming)};
   if (const journal_status status =
           settings.journal ? guard.check(*settings.journal) : journal_status();
       status.failed()) {

@@ -13,6 +13,7 @@
 #include "casty/sharding/sharded.hpp"
 #include "persistence/admission.hpp"
 #include "replication/replicated_type.hpp"
+#include "sharding/storage/rename_guard.hpp"
 #include "sharding/storage/storage_layout.hpp"
 #include "sharding/type_settings.hpp"
 
@@ -73,9 +74,11 @@ class shard_storage {
 
 /// Chooses the implementation, and completes `type` with the choice.
 ///
-/// @throws  `casty::error` with bad_argument.
+/// @param renaming  May be null.
+/// @throws          `casty::error` with bad_argument.
 [[nodiscard]] std::unique_ptr<shard_storage> choose_storage(clustered_actor_system& node,
                                                             detail::shard_type_options& type,
-                                                            const type_settings& settings);
+                                                            const type_settings& settings,
+                                                            std::shared_ptr<rename_guard> renaming);
 
 }  // namespace casty::sharding

@@ -51,32 +51,8 @@ std::string start_refusal(const start_guard& guard) {
               : "to begin without these events, set starts_empty");
 }
 
-void add_other_claims(cluster::found_data& found, const std::vector<std::string>& claims,
-                      const start_guard& guard) {
-  const std::string own = guard.system + '/';
-  for (const std::string& each : claims) {
-    if (each != own + guard.type) {
-      found.types[each] = each.starts_with(own) ? each.substr(own.size()) : "";
-    }
-  }
-}
-
-void warn_of_other_names(const streams::journal_contents& contents, const stored_forms& forms,
-                         const start_guard& guard) {
-  const bool is_new =
-      guard.is_replicated
-          ? !forms.has_replicated
-          : std::ranges::count(contents.claims, guard.system + '/' + guard.type) == 0;
-  cluster::found_data found{.new_type = is_new ? guard.type : ""};
-  for (const auto& each : contents.replicated) {
-    if (each.has_entities && each.name != guard.type) {
-      found.types[each.name] = each.name;
-    }
-  }
-  if (is_new && contents.has_plain_events) {
-    add_other_claims(found, contents.claims, guard);
-  }
-  guard.services->shards.warn_if_unused(std::move(found));
+void warn_of_unclaimed_events(const streams::journal_contents& contents, const stored_forms& forms,
+                              const start_guard& guard) {
   if (guard.is_replicated && !guard.is_data && !forms.has_store && contents.claims.empty() &&
       !contents.plain_samples.empty()) {
     guard.log.warning(
@@ -90,10 +66,17 @@ void warn_of_other_names(const streams::journal_contents& contents, const stored
 
 journal_status start_guard::check(const journal& store) const {
   streams::stream_source* const source = detail::journal_access::streams_of(store);
-  if (source == nullptr || (starts_empty && !services->transfers.awaits_import)) {
-    return {};
+  journal_status status;
+  if (source != nullptr && (!starts_empty || services->transfers.awaits_import)) {
+    status = check_forms(source->contents());
   }
-  const streams::journal_contents contents = source->contents();
+  if (!status.failed() && renaming != nullptr) {
+    renaming->examine(store);
+  }
+  return status;
+}
+
+journal_status start_guard::check_forms(const streams::journal_contents& contents) const {
   if (!contents.damage.empty()) {
     log.warning("a part of a file is unreadable, and may have earlier data of a type",
                 {{"type", type}, {"reason", contents.damage}});
@@ -116,16 +99,8 @@ journal_status start_guard::check(const journal& store) const {
     services->copies.refuse(type);
     return {errc::bad_argument, std::move(refusal)};
   }
-  warn_of_other_names(contents, forms, *this);
+  warn_of_unclaimed_events(contents, forms, *this);
   return {};
-}
-
-void start_guard::check_claims(const std::vector<std::string>& claims) const {
-  if (!starts_empty) {
-    cluster::found_data found{.new_type = type, .is_in_database = true};
-    add_other_claims(found, claims, *this);
-    services->shards.warn_if_unused(std::move(found));
-  }
 }
 
 }  // namespace casty::sharding

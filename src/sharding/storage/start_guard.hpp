@@ -1,15 +1,17 @@
 /// @file
-/// Keeps a type from beginning empty while its journal has its data in another form, and warns of
-/// data under other names.
+/// Keeps a type from beginning empty while its journal has its data in another form, or under
+/// another name.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "casty/persistence/journal.hpp"
 #include "casty/runtime/log.hpp"
 #include "cluster/services/node_services.hpp"
+#include "persistence/streams/stream_store.hpp"
+#include "sharding/storage/rename_guard.hpp"
 
 namespace casty::sharding {
 
@@ -17,10 +19,8 @@ namespace casty::sharding {
 struct start_guard {
   /// Call it once for each journal, before the type writes to it. Only a file can be refused.
   [[nodiscard]] journal_status check(const journal& store) const;
-  /// The type has stored its first claim in a shared journal.
-  ///
-  /// @param claims  See `claim_lister`.
-  void check_claims(const std::vector<std::string>& claims) const;
+  /// The part of `check` that compares the forms of the type's data in a file.
+  [[nodiscard]] journal_status check_forms(const streams::journal_contents& contents) const;
 
   logger log;
   const cluster::node_services* services;
@@ -32,6 +32,7 @@ struct start_guard {
   bool starts_empty;
   std::optional<std::string> name_prefix;
   bool checks_prefix = false;  // see prefix_check.hpp
+  std::shared_ptr<rename_guard> renaming = {};  // null if the type may begin empty
 };
 
 }  // namespace casty::sharding

@@ -17,12 +17,29 @@
 
 namespace casty::sharding {
 
+namespace {
+
+// Distributed data opens its objects at any time, so `distributed` checks only the default names.
+std::shared_ptr<rename_guard> rename_guard_for(clustered_actor_system& node,
+                                               const type_settings& settings) {
+  const cluster::node_services& services = detail::cluster_services_of(node);
+  if (settings.starts_empty || settings.form == type_form::data ||
+      settings.form == type_form::client || services.transfers.awaits_import) {
+    return nullptr;
+  }
+  return std::make_shared<rename_guard>(*detail::services_of(node), services,
+                                        settings.placement.name);
+}
+
+}  // namespace
+
 type_storage::type_storage(clustered_actor_system& node, detail::shard_type_options& type,
                            const type_settings& settings,
                            std::shared_ptr<detail::entity_meter> meter)
     : node_(&node),
       running_projections_(std::make_shared<type_projections>()),
-      shards_(choose_storage(node, type, settings)),
+      renaming_(rename_guard_for(node, settings)),
+      shards_(choose_storage(node, type, settings, renaming_)),
       services_(&detail::cluster_services_of(node)),
       journal_(settings.journal),
       layout_{.system = std::string(node.name()),
@@ -34,7 +51,7 @@ type_storage::type_storage(clustered_actor_system& node, detail::shard_type_opti
               .descendant_separator = settings.descendant_separator},
       checks_prefix_(settings.checks_prefix),
       lacks_events_(settings.expects_events),
-      warns_of_idle_stop_(settings.warns_of_idle_stop),
+      passivates_all_(settings.passivates_all),
       tokens_(type.num_shards) {
   shards_->describe(layout_);
   check_prefix();
@@ -53,15 +70,6 @@ void type_storage::end_event_check(bool has_run) {
         {{"type", layout_.type}});
   }
   is_checking_events_ = false;
-}
-
-void type_storage::note_idle_stop(const std::string& id) {
-  if (!has_events_ && warns_of_idle_stop_.exchange(false)) {
-    node_->log().warning(
-        "an idle entity stops, and loses its state, because it is not event-sourced; use "
-        "behaviors::event_sourced, or choose a sharding_options::passivate_after (0: never)",
-        {{"type", layout_.type}, {"entity", id}});
-  }
 }
 
 // A singleton without a journal is seldom event-sourced.

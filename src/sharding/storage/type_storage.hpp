@@ -59,6 +59,8 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   [[nodiscard]] clustered_actor_system& node() const noexcept { return *node_; }
   [[nodiscard]] type_projections& projections() const noexcept { return *running_projections_; }
   [[nodiscard]] shard_storage& shards() const noexcept { return *shards_; }
+  /// Null if the type may begin empty.
+  [[nodiscard]] rename_guard* renaming() const noexcept { return renaming_.get(); }
   [[nodiscard]] type_limits& limits() const noexcept { return *limits_; }
   [[nodiscard]] walk_signals& walk() const noexcept { return *walk_; }
   [[nodiscard]] const storage_layout& layout() const noexcept { return layout_; }
@@ -84,8 +86,8 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
     lacks_events_.store(false, std::memory_order_relaxed);
     has_events_.store(true, std::memory_order_relaxed);
   }
-  /// Call it for an idle entity that stops. Warns once if the entities have no events.
-  void note_idle_stop(const std::string& id);
+  /// See `type_settings`.
+  [[nodiscard]] bool passivates_all() const noexcept { return passivates_all_; }
   /// Whether entities of another type on this node may use the same names in a journal.
   [[nodiscard]] bool has_rivals() const;
   /// Call it when an entity starts. If it returns true, call `end_event_check` some time later.
@@ -120,6 +122,7 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
 
   clustered_actor_system* node_;
   std::shared_ptr<type_projections> running_projections_;
+  std::shared_ptr<rename_guard> renaming_;
   std::unique_ptr<shard_storage> shards_;
   const cluster::node_services* services_;
   std::optional<journal> journal_;  // of the options
@@ -133,7 +136,7 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   std::atomic<bool> lacks_events_;  // although the user has chosen replicas for this type
   std::atomic<bool> is_checking_events_ = false;
   std::atomic<bool> has_events_ = false;
-  std::atomic<bool> warns_of_idle_stop_;
+  bool passivates_all_;
   detail::actor_handle reader_;
   detail::actor_handle server_;
 

@@ -89,8 +89,7 @@ task<bool> entity_visitor::visit(const walked_shard* shard, std::string id) {
   co_await pausing;
   report(reviewed, is_replaced, source.instance.name);
   ++kind_->meter->walked_entities;
-  co_return reviewed.finding == detail::snapshot_finding::unreplayable ||
-      (reviewed.finding == detail::snapshot_finding::stale && !kind_->corrects_snapshots);
+  co_return reviewed.finding == detail::snapshot_finding::unreplayable;
 }
 
 task<bool> entity_visitor::replace(const walked_shard* shard, std::string id,
@@ -125,11 +124,6 @@ void entity_visitor::report(const detail::reviewed_snapshot& reviewed, bool is_r
     system.log.write(log_level::info,
                      "the walk has corrected a state, because its events now give another one",
                      {{"entity", name}});
-  } else if (reviewed.finding == stale && !kind_->corrects_snapshots) {
-    log_once(
-        "a snapshot does not match its events; if an event handler or a setting that it reads has "
-        "changed, give the type a new replay_version",
-        "a replay gives another state");
   } else if (reviewed.finding == unrepeatable) {
     ++meter.unrepeatable_replays;
     log_once(

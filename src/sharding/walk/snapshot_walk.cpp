@@ -42,8 +42,7 @@ std::uint64_t hash_of_program(const type_storage& type, const detail::entity_kin
   const stored_type cache = kind.cache.value_or(kind.code->codec->type());
   std::string text = std::to_string(detail::hash_of_loaded_code());
   text.append(" ").append(std::to_string(type.layout().num_shards));
-  text.append(kind.corrects_snapshots ? " corrects " : " reports ");
-  text.append(cache.label().name).append(cache.label().description);
+  text.append(" ").append(cache.label().name).append(cache.label().description);
   return wire::fingerprint_of_text(text.append(" ").append(type.services().hosting.version));
 }
 

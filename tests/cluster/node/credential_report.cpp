@@ -6,7 +6,6 @@
 #include <doctest/doctest.h>
 
 #include "casty/cluster/system.hpp"
-#include "casty/config/load.hpp"
 
 namespace {
 
@@ -49,23 +48,6 @@ TEST_CASE("cluster/credential_report: the findings end with a successful renewal
 
   report.update({.chain = {{certificate_role::node, "", 3600, 3600}}});
   CHECK(findings_in(report).empty());
-}
-
-TEST_CASE("cluster/credential_report: a variable as a secret is a finding outside the loopback") {
-  casty::cluster_options options =
-      casty::cluster_options_of(casty::parse_config("cluster.secret = '${CLUSTER_SECRET}'"));
-  const auto findings = [&] {
-    credential_report report(options);
-    return findings_in(report);
-  };
-  CHECK(findings().empty());
-
-  options.host = "0.0.0.0";
-  CHECK(findings().starts_with("guessable_secret: The key secret "));
-  CHECK(findings().find("CLUSTER_SECRET") == std::string::npos);
-
-  options.secret = "the program has replaced it";
-  CHECK(findings().empty());
 }
 
 }  // namespace

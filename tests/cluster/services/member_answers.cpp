@@ -43,7 +43,7 @@ struct answering_member {
   casty::simulation::fabric fabric{world};
   casty::simulation::simulated_transport network{fabric, "node:1"};
   support::recording_service_host host;
-  member_answers answers{network, host, std::nullopt};
+  member_answers answers{network, host};
 };
 
 TEST_CASE("cluster/services/member_answers: later members learn of a caller that owes an answer") {

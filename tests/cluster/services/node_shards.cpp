@@ -47,7 +47,7 @@ struct node_with_shards {
   casty::testkit::test_system system{1};
   support::recording_service_host host;
   node_copies copies{system.log(), network, host, "zone"};
-  node_journals journals{system.log(), network, host};
+  node_journals journals{network, host};
   node_shards shards{system.log(), network, {}, host, copies, journals};
   std::shared_ptr<recording_observer> observer = std::make_shared<recording_observer>();
 };

@@ -70,6 +70,7 @@ TEST_CASE_FIXTURE(project, "cluster/services/storage_place: a misread path is no
     CHECK_FALSE((fs::exists(path) || fs::exists("e.db")));
 
     files.put(path, "");
+    fs::remove("state/storage.txt");
     CHECK(start("sqlite:" + path).c_str() == Contains("has opened its storage"));
   }
 }
@@ -85,17 +86,17 @@ TEST_CASE_FIXTURE(project, "cluster/services/storage_place: a missing folder is 
 }
 
 TEST_CASE_FIXTURE(project, "cluster/services/storage_place: data_dir reveals another storage") {
-  const Contains warning("while data_dir has stayed");
+  const Contains opened("has opened its storage");
   for (const char* const same : {"sqlite:a.db", "sqlite:a.db", "sqlite:./a.db"}) {
-    CHECK(start(same).c_str() != warning);
+    CHECK(start(same).c_str() == opened);
   }
   fs::rename("a.db", "moved.db");
-  CHECK(start("sqlite:moved.db").c_str() != warning);
+  CHECK(start("sqlite:moved.db").c_str() == opened);
 
   CHECK(start("sqlite:b.db").c_str() == Contains("storage has changed"));
-  fs::remove("b.db");
-  CHECK(start("sqlite:b.db").c_str() == Contains("the file of storage is gone"));
   CHECK(start("memory").c_str() == Contains("storage has changed"));
+  fs::remove("moved.db");
+  CHECK(start("sqlite:moved.db").c_str() == Contains("is gone; restore it"));
 }
 
 TEST_CASE("cluster/services/storage_place: the shown URI has no password") {

@@ -482,7 +482,8 @@ TEST_CASE("net/peer/endpoint: connected and disconnected are reported, with the 
     b.reset();
     b = std::make_unique<node>(network, "b:1", 1, endpoint_options{}, "another secret");
     simulation.run_for(duration::seconds(2));
-    CHECK(a.events == std::vector<std::string>{"b:1: b:1 and a:1 have different secrets"});
+    REQUIRE(a.events.size() == 1);
+    CHECK(a.events[0].starts_with("b:1: b:1 and a:1 have different secrets"));
   }
 }
 

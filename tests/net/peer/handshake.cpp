@@ -127,7 +127,8 @@ TEST_CASE("net/peer/handshake: a refusal reaches both sides, with its reason") {
     other.secret = "Sesame";
     const meeting refused(local, other);
     check_refused(refused, refusal_reason::secret_wrong);
-    CHECK(refused.caller.refused()->detail == "there:2 and here:1 have different secrets");
+    CHECK(
+        refused.caller.refused()->detail.starts_with("there:2 and here:1 have different secrets"));
   }
   SUBCASE("an address whose host is not the proven one") {
     check_refused(meeting(local, remote, {}, "elsewhere"), refusal_reason::not_named);

@@ -191,7 +191,6 @@ TEST_CASE("persistence/detail/key_records: an erasure keeps only the hash, and a
 
 TEST_CASE("persistence/detail/key_records: a client can send the first key of a cluster") {
   till_cluster t;
-  t.options.node.clients_may_erase = false;
   t.run([&](cluster& c) {
     CHECK(c[3].system().ask<Book>(tills["a"].once_for("key"), Order{}).wait().has_value());
   });

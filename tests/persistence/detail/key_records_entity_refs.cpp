@@ -29,11 +29,9 @@ constexpr casty::entity_type<Account> accounts("accounts");
 // One process on a file.
 class bank {
  public:
-  bank(const support::folder& files, bool compares)
-      : node_(casty::cluster_options{.workers = 1,
-                                     .log = casty::log_level::off,
-                                     .storage = "sqlite:" + files.file("e.db"),
-                                     .safe_defaults = {.compares_entity_refs = compares}}),
+  explicit bank(const support::folder& files)
+      : node_(casty::cluster_options{
+            .workers = 1, .log = casty::log_level::off, .storage = "sqlite:" + files.file("e.db")}),
         hosted_(node_.host(accounts, account(), {.num_shards = 1})) {
     node_.started();
   }
@@ -61,19 +59,12 @@ class bank {
   casty::sharded_ref<Account> hosted_;
 };
 
-TEST_CASE("persistence/detail/key_records: a key keeps its rule for entity refs") {
+// stored_services.py has keys of release 0.7 whose hash lacks the refs.
+TEST_CASE("persistence/detail/key_records: a key compares entity refs, also after a restart") {
   const support::folder files;
-  for (const bool compares : {false, true, false}) {
-    bank process(files, compares);
-
-    CHECK(process.transfer("old", "alice") == 1);
-    CHECK(process.transfer("old", "bob") == 1);
-    CHECK(process.transfer("old", "alice", 2) == 0);
-    if (compares) {
-      CHECK(process.transfer("new", "alice") == 2);
-    }
-  }
-  bank process(files, false);
+  CHECK(bank(files).transfer("old", "alice") == 1);
+  CHECK(bank(files).transfer("new", "alice") == 2);
+  bank process(files);
 
   CHECK(process.transfer("new", "alice") == 2);
   CHECK(process.transfer("new", "bob") == 0);

@@ -196,7 +196,7 @@ class hung_performer final : public detail::performer {
   int* attempts_;
 };
 
-TEST_CASE("persistence/entities/call_notes: a call is retried while its noted attempt hangs") {
+TEST_CASE("persistence/entities/call_notes: a call waits for its noted attempt that hangs") {
   int attempts = 0;
   mail_server server;
   till_kit t;
@@ -208,8 +208,8 @@ TEST_CASE("persistence/entities/call_notes: a call is retried while its noted at
   server.host(t.kit.system());
   t.kit.advance(1min);
 
-  CHECK(attempts == 3);
-  CHECK(t.metric("casty_call_attempts_hung") == 3);
+  CHECK(attempts == 1);
+  CHECK(t.metric("casty_call_attempts_hung") == 1);
 }
 
 }  // namespace call_notes_test

@@ -192,7 +192,6 @@ def stop_with_a_hung_performer(service):
     check(not re.search(r" error |/user/\$", service.log()), "the log has errors or internal names")
     service.bank.repaired.set()
     service.start()
-    service.await_attempts("hung", 2)
     service.await_outcome("hung", "paid")
 
 
@@ -203,7 +202,7 @@ def hung_attempt_keeps_its_slot(service):
     service.pay("healthy")
 
     await_text(lambda: service.casty("top"),
-               "PROBLEM .*Charge.*'orders/hung'.*set call_options::abandoned_max",
+               "PROBLEM .*Charge.*'orders/hung'.*raise call_options::abandoned_max",
                r"payments::Charge +orders +2 +1 +1 +hung \(", r"\(casty's own\) +[1-4]?\d %")
     await_text(lambda: service.casty("tree"), "performer of payments::Charge for 'orders/hung'")
     await_text(service.log, f"beyond its timeout.*entity=orders/hung item={item}")
@@ -220,7 +219,6 @@ def abandoned_attempt_frees_its_slot(service):
     service.pay("healthy")
 
     service.await_outcome("healthy", "paid")
-    service.await_attempts("hung", 2)
     service.entity("hung", "--drop", item, "--yes")
     service.await_outcome("hung", "unanswered")
     service.bank.repaired.set()

@@ -18,8 +18,8 @@ TEST_CASE(
   CHECK_NOTHROW(support::call_model::run_hung_attempts(2));
 }
 
-TEST_CASE("persistence/entities/outside_calls: with the edition, hung attempts free their slots") {
-  CHECK_NOTHROW(support::call_model::run_hung_attempts_with_edition());
+TEST_CASE("persistence/entities/outside_calls: by default, hung attempts free their slots") {
+  CHECK_NOTHROW(support::call_model::run_hung_attempts_by_default());
 }
 
 }  // namespace

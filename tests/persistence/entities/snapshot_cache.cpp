@@ -20,6 +20,7 @@
 #include "casty/persistence.hpp"
 #include "casty/testkit/test_system.hpp"
 #include "support/recorded_log.hpp"
+#include "support/walked_boards.hpp"
 #include "testkit/stored_records.hpp"
 
 namespace snapshot_cache_test {
@@ -105,7 +106,6 @@ struct program {
 
   void run_hosted(const std::function<void()>& scenario) {
     casty::simulation::options options{.nodes = 1, .length = {}};
-    options.node.edition = edition;
     options.node.data_dir = "data";
     options.node.storage = "sqlite:events";
     const auto host = [this](casty::simulation::node& node) {
@@ -131,6 +131,9 @@ struct program {
     return credits;
   }
 
+  [[nodiscard]] double corrections() const {
+    return support::walked::total_of(*cluster, "casty_walk_corrections_total");
+  }
   [[nodiscard]] casty::stored_type label_of_snapshot(const std::string& id) const {
     casty::testkit::test_system system;
     const auto load = [&](auto done) { journal->load_snapshot(id, std::move(done)); };
@@ -144,13 +147,12 @@ struct program {
   bool has_heap = false;
   bool is_later = false;
   bool is_credit = false;
-  std::uint32_t edition = 0;
   int applied = 0;
   support::recorded_log log;
   casty::simulation::cluster* cluster = nullptr;
 };
 
-TEST_CASE("persistence/entities/snapshot_cache: the walk reports only a changed handler") {
+TEST_CASE("persistence/entities/snapshot_cache: the walk corrects only a changed handler") {
   program p;
   bool is_erased = false;
   SUBCASE("NaN, shared objects and a multimap") {}
@@ -166,18 +168,18 @@ TEST_CASE("persistence/entities/snapshot_cache: the walk reports only a changed 
     }
     CHECK(p.applied == 600);
     CHECK(p.log.count("snapshot") == 0);
+    CHECK(p.corrections() == 0);
 
     p.factor = 2;
     p.deploy(0);
 
-    CHECK(p.log.count("a snapshot does not match its events") == 1);
+    CHECK(p.corrections() == 1);
   });
 }
 
 TEST_CASE("persistence/entities/snapshot_cache: a heap does not hide two swapped values") {
   program p;
   p.has_heap = true;
-  p.edition = 2027;
   p.run_hosted([&] {
     p.deploy(150);
     p.is_credit = true;
@@ -200,7 +202,7 @@ TEST_CASE("persistence/entities/snapshot_cache: the walk ignores the events of a
     p.deploy(0);
 
     CHECK(p.applied == 150);
-    CHECK(p.log.count("does not match") == 0);
+    CHECK(p.corrections() == 0);
   });
 }
 
@@ -229,8 +231,6 @@ std::string label_with_version(const State& initial,
 // Another hash would make all entities replay their events after an upgrade of casty.
 TEST_CASE("persistence/entities/snapshot_cache: a label that outlasts builds never changes") {
   CHECK(label_with_version(Added{7}) == "casty.cache/7303b367c25d1a30/cache.added");
-  CHECK(label_with_version(Added{7}, {.is_hosted = true, .is_corrected = true}) ==
-        "casty.cache/18c944c5bb5f1001/cache.added");
 }
 
 struct Totals {

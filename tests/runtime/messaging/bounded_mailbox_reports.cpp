@@ -77,16 +77,12 @@ TEST_CASE("runtime/messaging/bounded_mailbox: each policy logs an overflow once,
   }
 }
 
-TEST_CASE("runtime/system/spawn_config: a policy alone keeps the capacity, or warns") {
-  for (const bool has_edition : {false, true}) {
-    Office office(std::string("actors.printer.mailbox.capacity = 10\n") +
-                  (has_edition ? "system.edition = 2027" : ""));
+TEST_CASE("runtime/system/spawn_config: a policy alone keeps the configured capacity") {
+  Office office("actors.printer.mailbox.capacity = 10");
 
-    office.flood(office.spawn({.overflow = overflow::drop_oldest}));
+  office.flood(office.spawn({.overflow = overflow::drop_oldest}));
 
-    CHECK(office.handled == (has_edition ? 10 : 100));
-    CHECK(office.count("a mailbox has no limit") == (has_edition ? 0 : 1));
-  }
+  CHECK(office.handled == 10);
 }
 
 TEST_CASE("runtime/log: a hook may read the text of each field") {
@@ -95,23 +91,21 @@ TEST_CASE("runtime/log: a hook may read the text of each field") {
   CHECK(casty::log_value(true).text().empty());
 }
 
-TEST_CASE("core/pending_send: with the edition, a send to a stopped actor reports it") {
-  for (const bool has_edition : {false, true}) {
-    Office office(has_edition ? "system.edition = 2027" : "");
-    const auto printer = office.spawn({.capacity = 10, .overflow = overflow::backpressure});
-    std::vector<errc> outcomes;
-    const auto send = [&] {
-      printer.send<Job>().then([&outcomes](errc code) { outcomes.push_back(code); });
-      office.system.run();
-    };
-
-    send();
-    office.system.stop(printer);
+TEST_CASE("core/pending_send: a send to a stopped actor reports it") {
+  Office office;
+  const auto printer = office.spawn({.capacity = 10, .overflow = overflow::backpressure});
+  std::vector<errc> outcomes;
+  const auto send = [&] {
+    printer.send<Job>().then([&outcomes](errc code) { outcomes.push_back(code); });
     office.system.run();
-    send();
+  };
 
-    CHECK(outcomes == std::vector{errc{}, has_edition ? errc::dead_target : errc{}});
-  }
+  send();
+  office.system.stop(printer);
+  office.system.run();
+  send();
+
+  CHECK(outcomes == std::vector{errc{}, errc::dead_target});
 }
 
 TEST_CASE("runtime/messaging/ask_replies: a failure is logged if its result is discarded") {

@@ -201,23 +201,17 @@ TEST_CASE("runtime/system/spawn_config: the strategy of the file counts requeste
   CHECK(system.living_actors().empty());
 }
 
-TEST_CASE(
-    "runtime/system/spawn_config: a behavior that cannot be copied is not supervised, and a "
-    "warning is logged") {
-  std::vector<std::string> lines;
-  test_system system(1,
-                     {.log_to = [&](const casty::log_line& line) { lines.emplace_back(line.text); },
-                      .config = parse_config("[defaults.supervision]\nmax_restarts = 1\n")});
-  const auto spawn = [&] {
-    return system.spawn(behaviors::receive<Fail>(
-        [only = std::make_unique<int>(1)](Fail) -> casty::outcome { throw *only; }));
+TEST_CASE("runtime/system/spawn_config: a supervised behavior that cannot be copied is refused") {
+  test_system system(1, {.config = parse_config("[defaults.supervision]\nmax_restarts = 1\n")});
+  const auto move_only = [] {
+    return behaviors::receive<Fail>(
+        [only = std::make_unique<int>(1)](Fail) -> casty::outcome { throw *only; });
   };
-  spawn();
-  spawn().tell<Fail>();
-  system.run();
-  CHECK(lines == std::vector<std::string>{
-                     "configured supervision is not applied: the behavior cannot be copied",
-                     "actor failed, it stops"});
+
+  CHECK_THROWS_WITH_AS(system.spawn(move_only()), doctest::Contains("behaviors::setup"),
+                       casty::error);
+  CHECK_NOTHROW(system.spawn(
+      behaviors::setup<Fail>([=](casty::actor_context<Fail>& /*ctx*/) { return move_only(); })));
 }
 
 TEST_CASE("runtime/system/spawn_config: name and log level in code have precedence over the file") {

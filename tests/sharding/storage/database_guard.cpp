@@ -248,13 +248,19 @@ TEST_CASE("sharding/storage/database_guard: a former database does not stop an i
   }
 }
 
-TEST_CASE("sharding/storage/database_guard: a rolling update reports a new name before it serves") {
+TEST_CASE("sharding/storage/rename_guard: a new name stores nothing in a database") {
   run_site(support::three_founders(1), [](site& bank) {
+    for (int start = 0; start < 2; ++start) {
+      bank.restart(1);
+      bank.spawn(1, "bank", "wallets");
+
+      CHECK(bank.deposit(1, 30s) == Contains("would begin empty beside the data of 'accounts'"));
+    }
+
+    bank.starts_empty = true;
+    bank.restart(1);
     bank.spawn(1, "bank", "wallets");
-
-    (void)bank.deposit(1);
-
-    CHECK(bank.log.count("if you have renamed a type") == 1);
+    CHECK(bank.deposit(1, 30s) == "2");  // the name of its entity has stayed
   });
 }
 

@@ -295,14 +295,34 @@ TEST_CASE("sharding/storage/journal_keeper: with the option journal, all hosts u
       });
 }
 
-TEST_CASE(
-    "sharding/storage/journal_keeper: without the option journal, hosts report other databases") {
-  for_each_seed<two_databases>(program_with_other_database(false),
-                               [](simulation::cluster& c, two_databases& state) {
-                                 deposit_at_many(c, state);
+TEST_CASE("sharding/storage/adopted_journal: without the option journal, one database gets all") {
+  const auto scenario = [](simulation::cluster& c, two_databases& state) {
+    support::form_cluster(c);
+    c.run_for(duration::seconds(5));
+    const auto deposit_at_all = [&] {
+      std::vector<casty::future<std::int64_t>> replies;
+      for (unsigned each = 0; each < 60; ++each) {
+        const auto account = state.accounts.at(each % 3)[std::to_string(each)];
+        replies.push_back(c[each % 3].system().ask<Deposit>(account, 1));
+      }
+      std::vector<std::int64_t> balances;
+      for (auto& each : replies) {
+        balances.push_back(std::move(each).wait().value_or(0));
+      }
+      return balances;
+    };
 
-                                 CHECK(state.mismatches == std::set{0U, 1U, 2U});
-                               });
+    const std::vector<std::int64_t> first = deposit_at_all();
+    c.run_for(duration::seconds(30));
+    const std::vector<std::int64_t> second = deposit_at_all();
+
+    for (unsigned each = 0; each < 60; ++each) {
+      CHECK(second[each] > first[each]);
+    }
+    CHECK((state.mismatches == std::set{2U} || state.mismatches == std::set{0U, 1U}));
+  };
+
+  for_each_seed<two_databases>(program_with_other_database(false), scenario);
 }
 
 TEST_CASE(

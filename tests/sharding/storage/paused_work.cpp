@@ -106,22 +106,22 @@ TEST_CASE("sharding/storage/paused_work: old and new work waits for resume, also
   }
 }
 
-TEST_CASE("archive/importer: an import that renames the cluster warns, or begins paused") {
+TEST_CASE("archive/importer: an import that renames the cluster begins paused") {
   const support::folder files;
   const std::string path = files.file("tills.archive");
   export_open_work(path);
-  for (const std::uint32_t edition : {0U, 2027U}) {
-    RestoredTills t("sqlite:events");
-    t.options.node.name = "trial";
-    t.options.node.edition = edition;
-    t.run([&](cluster& c) {
-      (void)c[0].system().import_archive({path}, {.renamed = {{"casty", "trial"}}}).get();
-      c.run_for(20s);
+  RestoredTills t("sqlite:events");
+  t.options.node.name = "trial";
+  t.run([&](cluster& c) {
+    (void)c[0].system().import_archive({path}, {.renamed = {{"casty", "trial"}}}).get();
+    c.run_for(20s);
+    CHECK(t.calls.empty());
 
-      CHECK(t.calls.size() == (edition == 0 ? 1 : 0));
-      CHECK(t.log.count("an import renames the cluster") == (edition == 0 ? 1 : 0));
-    });
-  }
+    (void)c[0].system().resume_after_export().get();
+    c.run_for(20s);
+
+    CHECK(t.calls.size() == 1);
+  });
 }
 
 }  // namespace

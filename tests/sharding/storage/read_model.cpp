@@ -200,7 +200,8 @@ TEST_CASE("sharding/storage/read_model: a move that would ruin a read model has 
       bank.table.is_down = true;
       bank.deposit(1);
 
-      const auto summary = bank.node().export_archive(files.file("a"), {.is_final = true}).get();
+      const casty::export_options options{.is_final = true, .allows_omissions = true};
+      const auto summary = bank.node().export_archive(files.file("a"), options).get();
 
       CHECK(summary.notes.size() == 1);
       CHECK(summary.omissions == (deposits == 35 ? 1 : 0));

@@ -1,7 +1,6 @@
 // A program whose type has a new name, or that has gained a type.
 #include "sharding/storage/rename_guard.hpp"
 
-#include <cstdint>
 #include <initializer_list>
 #include <string>
 
@@ -38,7 +37,6 @@ struct Machine {
     const auto apply = [](int& count, Visited /*e*/) { ++count; };
     casty::cluster_options options{.workers = 1, .log = casty::log_level::off};
     options.storage = "sqlite:" + files.file("e.db");
-    options.edition = edition;
     casty::clustered_actor_system node(options);
     for (const auto& each : types) {
       (void)node.host(
@@ -53,7 +51,6 @@ struct Machine {
   }
 
   support::folder files;
-  std::uint32_t edition = 2027;
 };
 
 TEST_CASE_FIXTURE(Machine, "sharding/storage/rename_guard: each start with the new name fails") {
@@ -77,11 +74,7 @@ TEST_CASE_FIXTURE(Machine, "sharding/storage/rename_guard: a type may be added, 
 TEST_CASE_FIXTURE(Machine, "sharding/storage/rename_guard: the user can accept an empty start") {
   CHECK(run({pages}) == "1");
 
-  SUBCASE("with starts_empty") { CHECK(run({sites}, true) == "1"); }
-  SUBCASE("without the edition") {
-    edition = 0;
-    CHECK(run({sites}) == "1");
-  }
+  CHECK(run({sites}, true) == "1");
 }
 
 }  // namespace

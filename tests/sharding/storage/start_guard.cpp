@@ -86,7 +86,6 @@ simulation::options one_node() {
 void run_bank(simulation::options options, const std::function<void(changing_bank&)>& scenario) {
   std::vector<std::string> lines;
   options.length = {};
-  options.node.started_after = duration::seconds(5);
   options.node.log = casty::log_level::warning;
   options.node.log_to = [&](const casty::log_line& line) {
     lines.push_back(std::string(line.text) + ' ' + casty::detail::text_of(line.fields));
@@ -221,61 +220,48 @@ TEST_CASE("sharding/storage/start_guard: events without claims warn, and refuse 
   });
 }
 
-TEST_CASE("sharding/storage/start_guard: a renamed type warns once, and a late type does not") {
-  for (const casty::sharding_options& options : {pinned(), replicated()}) {
-    for (const bool is_late : {false, true}) {
-      run_bank(one_node(), [&](changing_bank& bank) {
-        bank.run_once(options, "savings");
-
-        for (const char* type : {"accounts", "carts", is_late ? "savings" : "orders"}) {
-          REQUIRE(bank.spawn(0, options, type) == "");
-          bank.c.run_for(duration::seconds(4));
-        }
-        bank.c.run_for(duration::seconds(is_late ? 70 : 2));
-
-        CHECK(bank.logged("does not use;") == (is_late ? 0 : 1));
-        CHECK(bank.logged("savings new_types") == (is_late ? 0 : 1));
-      });
-    }
-  }
-}
-
-TEST_CASE("sharding/storage/start_guard: a removed type is reported unless it is dropped") {
-  for (const bool is_dropped : {false, true}) {
+// Calls `scenario` for each way in which a type of `behaviors::sharded` uses its file.
+void for_each_storage(
+    const std::function<void(changing_bank&, const casty::sharding_options&)>& scenario) {
+  run_bank(one_node(), [&](changing_bank& bank) { scenario(bank, replicated()); });
+  for (const bool names_journal : {true, false}) {
+    CAPTURE(names_journal);
     run_bank(one_node(), [&](changing_bank& bank) {
-      REQUIRE(bank.spawn(0, replicated()) == "");
-      REQUIRE(bank.deposit());
-      bank.run_once(replicated(), "savings");
-      REQUIRE(bank.spawn(0, replicated()) == "");
-      bank.c[0].system().started();
-      bank.c.run_for(duration::seconds(15));
-
-      if (is_dropped) {
-        (void)support::admin_request(bank.c, 0, "transfer drop?type=savings");
-      }
-      bank.c.run_for(duration::seconds(60));
-
-      CHECK(bank.logged("has erased its copies") == (is_dropped ? 1 : 0));
-      CHECK(bank.logged("its data with casty cluster drop") == (is_dropped ? 0 : 1));
+      bank.names_journal = names_journal;
+      scenario(bank, pinned());
     });
   }
 }
 
-TEST_CASE("sharding/storage/start_guard: started() reports a renamed type, but no added one") {
-  for (const casty::sharding_options& options : {pinned(), replicated()}) {
-    for (const bool is_added : {false, true}) {
-      run_bank(one_node(), [&](changing_bank& bank) {
-        bank.run_once(options, "savings");
-        REQUIRE(bank.spawn(0, options) == "");
-        REQUIRE(bank.spawn(0, options, is_added ? "savings" : "carts") == "");
+TEST_CASE("sharding/storage/rename_guard: a renamed type stores nothing, also without started()") {
+  for_each_storage([](changing_bank& bank, const casty::sharding_options& options) {
+    bank.run_once(options, "savings");
 
-        bank.c[0].system().started();
-
-        CHECK(bank.deposit());
-        CHECK(bank.logged("savings new_types") == (is_added ? 0 : 1));
-      });
+    for (int start = 0; start < 2; ++start) {
+      REQUIRE(bank.spawn(0, options) == "");
+      CHECK(support::error_text(bank.deposit()).c_str() ==
+            doctest::Contains("'accounts' would begin empty beside the data of 'savings'"));
+      CHECK_THROWS_WITH(bank.c[0].system().started(), doctest::Contains("would begin empty"));
+      bank.restart();
     }
-  }
+
+    REQUIRE(bank.spawn(0, options, "savings") == "");
+    CHECK(bank.deposit().value() == 2);
+  });
+}
+
+TEST_CASE("sharding/storage/rename_guard: an added type waits for the spawn of the former one") {
+  for_each_storage([](changing_bank& bank, const casty::sharding_options& options) {
+    bank.run_once(options, "savings");
+    REQUIRE(bank.spawn(0, options) == "");
+    auto deposit = bank.c[0].system().ask<support::Deposit>(bank.accounts.at(0)["bob"], 1);
+
+    bank.c.run_for(duration::seconds(2));
+    REQUIRE(bank.spawn(0, options, "savings") == "");
+
+    CHECK(std::move(deposit).get() == 1);
+    CHECK_NOTHROW(bank.c[0].system().started());
+  });
 }
 
 TEST_CASE("sharding/storage/start_guard: shards that wait for a former file name the new one") {
@@ -292,7 +278,7 @@ TEST_CASE("sharding/storage/start_guard: shards that wait for a former file name
   });
 }
 
-TEST_CASE("sharding/storage/start_guard: a renamed cluster warns, and is refused the other form") {
+TEST_CASE("sharding/storage/start_guard: a renamed cluster keeps its form, and its events") {
   const simulation::disk_image image = disk_after(pinned());
   simulation::options options = one_node();
   options.node.name = "renamed";
@@ -301,9 +287,8 @@ TEST_CASE("sharding/storage/start_guard: a renamed cluster warns, and is refused
 
     CHECK(advises_import(bank.spawn(0, replicated())));
     REQUIRE(bank.spawn(0, pinned()) == "");
-    bank.c.run_for(duration::seconds(6));
 
-    CHECK(bank.logged("/accounts new_types") == 1);
+    CHECK(bank.deposit().value() == 2);
   });
 }
 

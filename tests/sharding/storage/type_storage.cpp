@@ -16,31 +16,44 @@ namespace behaviors = casty::behaviors;
 namespace simulation = casty::simulation;
 using support::Deposit;
 
-std::size_t idle_warnings(bool is_event_sourced, const casty::sharding_options& options) {
-  support::recorded_log log;
-  simulation::options one_node = log.with({.nodes = 1, .length = {}});
-  one_node.node.seed_nodes = {simulation::address_of(0)};
-  (void)simulation::run(
-      one_node, [](simulation::node& /*node*/) {},
-      [&](simulation::cluster& c) {
-        const auto entity = [&, journal = casty::in_memory_journal()](const std::string& id) {
-          return is_event_sourced
-                     ? support::account(id, journal)
-                     : behaviors::receive<support::Account>(behaviors::ignore<Deposit>,
-                                                            behaviors::ignore<support::GetBalance>);
-        };
-        const auto accounts = c[0].system().spawn(behaviors::sharded(entity, options), "accounts");
-        accounts["a"].tell(Deposit{1, casty::ignored});
-        accounts["b"].tell(Deposit{1, casty::ignored});
-        c.run_for(5min);
-      });
-  return log.count("an idle entity stops, and loses its state");
+casty::behavior<support::Account> plain_account(std::int64_t balance) {
+  return behaviors::receive<support::Account>(
+      [balance](const Deposit& m) {
+        m.reply_to.tell(balance + m.cents);
+        return plain_account(balance + m.cents);
+      },
+      behaviors::ignore<support::GetBalance>);
 }
 
-TEST_CASE("sharding/storage/type_storage: the default passivation of a plain entity warns once") {
-  CHECK(idle_warnings(false, {.num_shards = 2}) == 1);
-  CHECK(idle_warnings(false, {.num_shards = 2, .passivate_after = 1min}) == 0);
-  CHECK(idle_warnings(true, {.num_shards = 2}) == 0);
+TEST_CASE("sharding/storage/type_storage: by default, only event-sourced entities passivate") {
+  casty::sharding_options options{.num_shards = 1};
+  bool passivates_all = false;
+  SUBCASE("the default") {}
+  SUBCASE("the same time in the code") {
+    options.passivate_after = 2min;
+    passivates_all = true;
+  }
+  (void)simulation::run(
+      {.nodes = 1, .length = {}}, [](simulation::node& /*node*/) {},
+      [&](simulation::cluster& c) {
+        std::map<std::string, int> starts;
+        const auto entity = [&starts, journal = casty::in_memory_journal()](const std::string& id) {
+          ++starts[id];
+          return id == "stored" ? support::account(id, journal) : plain_account(0);
+        };
+        const auto accounts = c[0].system().spawn(behaviors::sharded(entity, options), "accounts");
+        const auto deposit = [&](const char* id) {
+          return c[0].system().ask<Deposit>(accounts[id], 1).get();
+        };
+        REQUIRE(deposit("stored") + deposit("plain") == 2);
+
+        c.run_for(5min);
+
+        CHECK(deposit("stored") == 2);
+        CHECK(starts["stored"] == 2);
+        CHECK(deposit("plain") == (passivates_all ? 1 : 2));
+        c[0].stop();
+      });
 }
 
 TEST_CASE("sharding/storage/type_storage: pinned shards wait for their file, unless starts_empty") {

@@ -27,7 +27,6 @@ using namespace support::walked;
 using doctest::Contains;
 namespace simulation = casty::simulation;
 
-constexpr std::string_view stale = "does not match its events";
 constexpr auto whole_walk = 60s;
 
 struct service {
@@ -89,7 +88,7 @@ struct service {
   }
 
   unsigned nodes = 1;
-  std::string configuration = "system.edition = 2027\n";
+  std::string configuration = "defaults.replay_version = '1'\n";
   release next;
   world shared;
   support::recorded_log log;
@@ -97,7 +96,8 @@ struct service {
   int deployments = 0;
 };
 
-TEST_CASE("sharding/walk: with the edition, a snapshot serves until the walk corrects it") {
+TEST_CASE(
+    "sharding/walk: under the same replay_version, a snapshot serves until the walk corrects it") {
   service s;
   s.run([&] {
     s.score(3000, "running");
@@ -140,31 +140,6 @@ TEST_CASE("sharding/walk: a restart of the same program replays nothing") {
     CHECK(s.shared.applied == 10 * 200);
     CHECK(s.metric("casty_entities") == 0);
     CHECK(s.metric("casty_walk_corrections_total") == 0);
-  });
-}
-
-TEST_CASE("sharding/walk: without the edition, a stale state stays, and is reported") {
-  service s;
-  s.configuration.clear();
-  s.next.options.replay_version = "1";
-  s.run([&] {
-    s.score(5000);
-    s.next.rate = 2;
-    s.deploy();
-    s.wait();
-
-    CHECK(s.points() == 5000);
-    CHECK(s.log.count(stale) == 1);
-    CHECK(s.finding("stale_snapshots").c_str() == Contains("replay_version"));
-    s.deploy("1");
-    s.wait();
-    CHECK(s.metric("casty_stale_snapshots") == 1);
-
-    s.next.options.replay_version = "2";
-    s.deploy();
-    s.wait();
-    CHECK(s.points() == 10'000);
-    CHECK(s.finding("stale_snapshots").empty());
   });
 }
 
@@ -347,7 +322,6 @@ TEST_CASE("sharding/walk: a handler that is not deterministic is reported, and c
       CHECK(s.finding("unrepeatable_replay").c_str() == Contains("'boards'"));
     });
     CHECK(s.log.count("not deterministic") == 1);
-    CHECK(s.log.count(stale) == 0);
   }
 }
 
@@ -383,33 +357,29 @@ TEST_CASE("sharding/walk: an erased entity stays empty, and its next life is cor
   });
 }
 
-TEST_CASE("sharding/walk: only the edition discards the snapshot of a former policy") {
-  for (const bool has_edition : {false, true}) {
-    for (const bool deletes : {false, true}) {
-      CAPTURE(has_edition);
-      CAPTURE(deletes);
-      service s;
-      s.configuration = has_edition ? s.configuration : "";
-      s.next.options.snapshots = {{.events = 50, .keep = 1, .deletes_events = deletes}};
-      s.run_in("sqlite:events", [&] {
-        s.score(200, "early");
-        s.score(200, "late");
-        s.wait(5s);
-        s.next.rate = 2;
-        s.deploy();
-        s.wait();
-        CHECK(s.points("late") == 200);  // a type with a policy has no walk
+TEST_CASE("sharding/walk: the events replace the snapshot of a former policy") {
+  for (const bool deletes : {false, true}) {
+    CAPTURE(deletes);
+    service s;
+    s.next.options.snapshots = {{.events = 50, .keep = 1, .deletes_events = deletes}};
+    s.run_in("sqlite:events", [&] {
+      s.score(200, "early");
+      s.score(200, "late");
+      s.wait(5s);
+      s.next.rate = 2;
+      s.deploy();
+      s.wait();
+      CHECK(s.points("late") == 200);  // a type with a policy has no walk
 
-        s.next.options.snapshots.reset();
-        s.deploy();
-        const std::int64_t expected = has_edition && !deletes ? 400 : 200;
-        CHECK(s.points("early") == expected);
-        s.wait();
-        s.shared.applied = 0;
-        CHECK(s.points("late") == expected);
-        CHECK(s.shared.applied == 0);
-      });
-    }
+      s.next.options.snapshots.reset();
+      s.deploy();
+      const std::int64_t expected = deletes ? 200 : 400;
+      CHECK(s.points("early") == expected);
+      s.wait();
+      s.shared.applied = 0;
+      CHECK(s.points("late") == expected);
+      CHECK(s.shared.applied == 0);
+    });
   }
 }
 
@@ -511,7 +481,7 @@ TEST_CASE("sharding/walk: frequent deployments do not keep it from any entity") 
 
 TEST_CASE("sharding/walk: with a walk_share of 0, each new version discards the snapshots") {
   service s;
-  s.configuration += "defaults.walk_share = 0\ndefaults.replays_in_background = true";
+  s.configuration = "defaults.walk_share = 0\ndefaults.replays_in_background = true";
   s.run([&] {
     s.score(500);
     s.next.rate = 2;

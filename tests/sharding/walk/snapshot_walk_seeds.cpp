@@ -49,6 +49,9 @@ void define_releases(simulation::cluster& c, world& shared) {
   release first{.options = {.num_shards = 4, .walk_share = c.below(2) == 0 ? 0.01 : 0.1}};
   first.options.replays_in_background = c.below(2) == 0;
   first.options.passivate_after = c.below(2) == 0 ? 2s : 120s;
+  if (c.below(4) != 0) {
+    first.options.replay_version = "1";
+  }
   release second = first;
   second.rate = 2;
   const std::uint64_t change = c.below(3);
@@ -133,7 +136,6 @@ void run_day(simulation::cluster& c, day& d) {
 
 TEST_CASE("sharding/walk: after any day, each state equals the full replay of its events") {
   simulation::options options{.nodes = members + 1, .length = {}, .clients = 1};
-  options.node.edition = 2027;
   options.node.data_dir = "data";
   SUBCASE("in files") { options.node.storage = "sqlite:events"; }
   SUBCASE("in a database") { options.node.storage = "postgresql://simulated"; }

@@ -61,8 +61,6 @@ struct entity_kind {
   std::optional<stored_type> cache = {};
   /// Only with `replays_in_background`: the label of states that began with a discarded snapshot.
   std::optional<stored_type> provisional_cache = {};
-  /// See `safe_defaults`. It is false without a walk.
-  bool corrects_snapshots = false;
   /// The options leave the snapshots to casty, but the state is not proven.
   bool lacks_default_snapshots = false;
   /// The type is hosted, and each new build discards its cache.

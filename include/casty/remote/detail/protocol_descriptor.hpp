@@ -181,7 +181,10 @@ struct reply_descriptor {
   std::string_view name;
   const casty::detail::reply_operations* operations;
   // Moves the reply out of the ask, and appends it like `write_message`.
-  void (*write)(message_writer& to, casty::detail::ask_state* completed);
+  void (*move_to)(message_writer& to, casty::detail::ask_state* completed);
+  // As in `message_descriptor`.
+  void (*write)(message_writer& to, const void* reply);
+  void (*rewrite)(message_writer& to, byte_view bytes, ref_resolver& refs);
 };
 
 template <class Reply>
@@ -192,7 +195,8 @@ void write_reply(message_writer& to, casty::detail::ask_state* completed) {
 
 template <class Reply>
 inline constexpr reply_descriptor reply_descriptor_of{
-    label_name_of<Reply>, &casty::detail::reply_operations_of<Reply>, &write_reply<Reply>};
+    label_name_of<Reply>, &casty::detail::reply_operations_of<Reply>, &write_reply<Reply>,
+    &message_transfer<Reply>::write, &message_transfer<Reply>::rewrite};
 
 // Opens an ask without a timeout, with one reference for its `reply_to`. The thread that replies
 // also sends the reply to the other node.
