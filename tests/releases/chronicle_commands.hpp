@@ -135,6 +135,7 @@ class chronicle_commands {
   casty::sharded_ref<Chronicle> host(const casty::entity_type<Chronicle>& type) {
     casty::entity_options options{.num_shards = 3};
     options.replay_version = "1";
+    options.walk_share = 0;  // it would correct the states, which name the release on purpose
     return node_.host(type, chronicle(release_), options);
   }
 
