@@ -74,7 +74,7 @@ void demonstrate(casty::clustered_actor_system& node, pid_t other_process) {
 }
 
 // part: a service
-int serve(casty::cluster_options options, const Bank& bank, const casty::http_options& web) {
+int serve(const casty::cluster_options& options, const Bank& bank, const casty::http_options& web) {
   casty::clustered_actor_system node(options);
   open_shop(node, bank);
   casty::http_gateway api(node, web);

@@ -119,7 +119,8 @@ BUGS = {
         ("if (abandoned_ >=", "if (BUG || abandoned_ >="),
     ],
     "abandoned threads have no limit": [
-        (">= function_->options.abandoned_max", ">= (BUG ? 1024 : function_->options.abandoned_max)"),
+        (">= function_->options.abandoned_max",
+         ">= (BUG ? 1024 : function_->options.abandoned_max)"),
     ],
     "a hung performer fails the stop": [
         ("std::string(performer_label)", 'std::string(BUG ? "" : performer_label)'),

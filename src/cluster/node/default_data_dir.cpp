@@ -34,7 +34,10 @@ std::string choose_folder(const cluster_options& options, const node_addresses& 
     }
   }
   const std::filesystem::path parent = std::filesystem::absolute(file, failed).parent_path();
-  return std::filesystem::exists(parent, failed) ? folder : "";
+  if (!std::filesystem::exists(parent, failed)) {
+    return {};
+  }
+  return folder;
 }
 
 // A record without the advertised address can be compared only if the node advertises none.

@@ -7,12 +7,13 @@ struct GetInterest {
 };
 
 casty::behavior<GetInterest> account() {
-  return casty::behaviors::with_state<GetInterest>(1000L, [](const long& sum, GetInterest m) {
+  return casty::behaviors::with_state<GetInterest>(1000L,
+                                                   [](const long& sum, const GetInterest& m) {
 #ifdef CASTY_CONTROL
-    m.reply_to.tell(sum / 100);
-    return casty::behaviors::same;
+                                                     m.reply_to.tell(sum / 100);
+                                                     return casty::behaviors::same;
 #else
     return sum / 100;
 #endif
-  });
+                                                   });
 }

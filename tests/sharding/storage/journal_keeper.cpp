@@ -306,6 +306,7 @@ TEST_CASE("sharding/storage/adopted_journal: without the option journal, one dat
         replies.push_back(c[each % 3].system().ask<Deposit>(account, 1));
       }
       std::vector<std::int64_t> balances;
+      balances.reserve(replies.size());
       for (auto& each : replies) {
         balances.push_back(std::move(each).wait().value_or(0));
       }
