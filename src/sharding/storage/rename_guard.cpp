@@ -155,11 +155,11 @@ void rename_guard::await_types(std::vector<std::string> types, std::function<voi
       awaited_.push_back(std::move(each));
     }
   }
-  if (is_pending_.exchange(true) && on_passed == nullptr) {
-    return;
-  }
   if (on_passed != nullptr) {
     on_passed_.push_back(std::move(on_passed));
+  }
+  if (is_pending_.exchange(true)) {
+    return;  // it has a start check already
   }
   services_->hosting.add_start_check([weak = weak_from_this()] {
     const std::shared_ptr<rename_guard> guard = weak.lock();
