@@ -122,6 +122,11 @@ TEST_CASE("cluster/node/node_options: a client reads only client_secret_file") {
                        casty::error);
 }
 
+TEST_CASE("cluster/node/node_options: the key insecure also applies to a client") {
+  CHECK(casty::client_options_of(casty::parse_config("cluster.insecure = true")).insecure);
+  CHECK_FALSE(casty::client_options_of(casty::parse_config("")).insecure);
+}
+
 TEST_CASE("cluster/node/node_options: a secret together with its file is refused") {
   casty::configuration config;
   config.cluster.secret = "sesame";
