@@ -118,6 +118,14 @@ TEST_CASE("core/field_numbers: only fields that are numbers convert a literal") 
   CHECK(mixed.last == 0.5F);
 }
 
+TEST_CASE("core/field_numbers: a literal that does not fit into an optional throws") {
+  test_system system(1);
+  probe<Mixed> received(system);
+
+  CHECK_THROWS_WITH((void)system.ask<Mixed>(received.ref(), 1, 2, 70'000, 4, 5, 0.5),
+                    doctest::Contains("70000 does not fit"));
+}
+
 struct Money {
   template <class Number>
   constexpr Money(Number units) : cents(static_cast<long>(units * 100)) {}

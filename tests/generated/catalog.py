@@ -1,6 +1,6 @@
 """The catalog of awkward field types. They need only the standard library and casty's headers."""
 
-from model import NEVER_SILENT, REFUSED, SUPPORTED, WARNED, WORKS_OR_REFUSED, Entry, alias
+from model import REFUSED, SUPPORTED, WORKS_OR_REFUSED, Entry, alias
 
 
 def stored(entry, form, to_stored, from_stored, settings=""):
@@ -140,20 +140,20 @@ CEREAL = [
           same_fields("ids[0]", "ids[1]")),
     derived("OwnSerialize", [serialize("id")],
             serialize("cereal::base_class<${T}Base>(this), amount")),
-    *with_stored_twin(derived("InheritedSerialize", [serialize("id")], outcomes=WARNED), "a.id"),
-    derived("InheritedSave", [SAVE, LOAD], outcomes=WARNED),
-    derived("InheritedMinimal", MINIMAL, outcomes=WARNED),
-    derived("InheritedVersioned", [VERSIONED], outcomes=WARNED),
-    derived("InheritedFree", [], between=free_serialize("${T}Base"), outcomes=WARNED),
+    *with_stored_twin(derived("InheritedSerialize", [serialize("id")], outcomes=REFUSED), "a.id"),
+    derived("InheritedSave", [SAVE, LOAD], outcomes=REFUSED),
+    derived("InheritedMinimal", MINIMAL, outcomes=REFUSED),
+    derived("InheritedVersioned", [VERSIONED], outcomes=REFUSED),
+    derived("InheritedFree", [], between=free_serialize("${T}Base"), outcomes=REFUSED),
     # The new field lies in the padding of the base, so both classes have the same size.
     Entry("InheritedInPadding",
           struct("long id = 0;", "int tag = 0;", serialize("id, tag"), head="struct ${T}Base")
           + struct("explicit $T(int n = 0) : amount(n) {}", "int amount;",
                    head="struct $T : ${T}Base"),
-          "$T(n)", same_fields("amount"), WARNED),
+          "$T(n)", same_fields("amount"), REFUSED),
     *with_stored_twin(
         Entry("InheritedVector", struct("int amount = 0;", head="struct $T : std::vector<int>"),
-              "$T{{n, n}, n}", "a == b && a.amount == b.amount", WARNED), "a.amount"),
+              "$T{{n, n}, n}", "a == b && a.amount == b.amount", REFUSED), "a.amount"),
 ]
 
 DIRECTION = struct("bool is_descending = false;",
@@ -170,24 +170,24 @@ REPLACES_FUNCTIONS = "\n  static constexpr bool replaces_functions = true;"
 COMPARATORS = [
     *with_stored_twin(
         Entry("StatefulSet", DIRECTION + "using $T = std::set<int, ${T}Order>;",
-              "$T({n, n + 1}, ${T}Order{true})", outcomes=WARNED), "*a.rbegin()"),
+              "$T({n, n + 1}, ${T}Order{true})", outcomes=REFUSED), "*a.rbegin()"),
     Entry("StatefulMultiset", DIRECTION + "using $T = std::multiset<int, ${T}Order>;",
-          "$T({n, n + 1}, ${T}Order{true})", outcomes=WARNED),
+          "$T({n, n + 1}, ${T}Order{true})", outcomes=REFUSED),
     *with_stored_twin(
         Entry("StatefulMap", DIRECTION + "using $T = std::map<int, int, ${T}Order>;",
-              "$T({{1, n}, {2, n}}, ${T}Order{true})", outcomes=WARNED), "a.at(1)"),
+              "$T({{1, n}, {2, n}}, ${T}Order{true})", outcomes=REFUSED), "a.at(1)"),
     Entry("StatefulMultimap", DIRECTION + "using $T = std::multimap<int, int, ${T}Order>;",
-          "$T({{1, n}, {2, n}}, ${T}Order{true})", outcomes=WARNED),
-    alias("PointerOrder", "std::set<int, bool (*)(int, int)>", DESCENDING, outcomes=WARNED),
+          "$T({{1, n}, {2, n}}, ${T}Order{true})", outcomes=REFUSED),
+    alias("PointerOrder", "std::set<int, bool (*)(int, int)>", DESCENDING, outcomes=REFUSED),
     alias("FunctionOrder", "std::set<int, std::function<bool(int, int)>>", DESCENDING,
-          outcomes=WARNED, headers=("functional",)),
+          outcomes=REFUSED, headers=("functional",)),
     *with_stored_twin(
         Entry("StatefulHash", SALT + "using $T = std::unordered_set<int, ${T}Salt>;",
-              "$T({n}, 1, ${T}Salt{n})", same_fields("size()", "hash_function().salt"), WARNED),
+              "$T({n}, 1, ${T}Salt{n})", same_fields("size()", "hash_function().salt"), REFUSED),
         "*a.begin()", REPLACES_FUNCTIONS),
     Entry("StatefulEquality",
           SALT + "using $T = std::unordered_map<int, int, std::hash<int>, ${T}Salt>;",
-          "$T({{n, n}}, 1, {}, ${T}Salt{n})", same_fields("size()", "key_eq().salt"), WARNED),
+          "$T({{n, n}}, 1, {}, ${T}Salt{n})", same_fields("size()", "key_eq().salt"), REFUSED),
     alias("GreaterMap", "std::map<std::string, int, std::greater<>>", '$T{{"a", n}, {"b", 2}}'),
 ]
 
@@ -207,7 +207,7 @@ AGGREGATES = [
     with_id("Adapted", after="BOOST_HANA_ADAPT_STRUCT($T, id);",
             headers=("boost/hana/adapt_struct.hpp",)),
     Entry("PartlyAdapted", struct("int id;", "int amount;") + "BOOST_HANA_ADAPT_STRUCT($T, id);",
-          "$T{n, n}", same_fields("id", "amount"), WARNED,
+          "$T{n, n}", same_fields("id", "amount"), REFUSED,
           headers=("boost/hana/adapt_struct.hpp",)),
     Entry("Tree", struct("int id;", "std::vector<$T> children;"), "$T{n, {$T{n + 1, {}}}}",
           same_fields("id", "children.size()", "children[0].id")),
@@ -235,7 +235,7 @@ def adapted(name, definition, make, fields, same=""):
 
     whole = Entry("Adapted" + name, listing(fields), make, same or same_fields(*fields))
     return [whole, whole._replace(name="PartlyAdapted" + name, definition=listing(fields[:-1]),
-                                  outcomes=WARNED)]
+                                  outcomes=REFUSED)]
 
 
 BASE = struct("int id;", head="struct ${T}Base")
@@ -267,7 +267,7 @@ ADAPTED = [
             after="BOOST_HANA_ADAPT_ADT($T, (id, [](auto& a) -> auto& { return a.id; }));"),
     with_id("AdaptedGetter", headers=ADT, outcomes=REFUSED,
             after="BOOST_HANA_ADAPT_ADT($T, (id, [](const $T& a) { return a.id; }));"),
-    with_id("AdaptedTwice", after="BOOST_HANA_ADAPT_STRUCT($T, id, id);", outcomes=WARNED),
+    with_id("AdaptedTwice", after="BOOST_HANA_ADAPT_STRUCT($T, id, id);", outcomes=REFUSED),
     Entry("AdaptedConstant", struct("const int id = 0;") + "BOOST_HANA_ADAPT_STRUCT($T, id);",
           "$T{n}", same_fields("id"), REFUSED, is_element=False),
     Entry("NotAdaptedAnonymous", struct("__extension__ struct { int id; };"), "$T{{n}}",
@@ -290,7 +290,7 @@ enum class $T {{ none }};
   a = $T{{std::stoi(text)}};
 }}
 }}
-using texts::$T;""", "$T{n}", outcomes=NEVER_SILENT),
+using texts::$T;""", "$T{n}", outcomes=WORKS_OR_REFUSED),
 ]
 
 

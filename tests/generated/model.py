@@ -15,10 +15,8 @@ ERROR = "an error"
 
 # The outcomes that pass.
 SUPPORTED = (EQUAL,)
-WARNED = (WARNING,)
 REFUSED = (ERROR,)
 WORKS_OR_REFUSED = (EQUAL, ERROR)
-NEVER_SILENT = (EQUAL, WARNING, ERROR)
 
 
 class Entry(NamedTuple):

@@ -17,7 +17,8 @@ RUN_SECONDS_MAX = 60
 
 MESSAGE = re.compile(r"\S+: (?:fatal |internal compiler )?(error|warning|note): ")
 CASTY_ERROR = re.compile(r"error: static assertion failed.*: \"?casty::wire: ")
-CASTY_WARNING = re.compile(r"is deprecated: casty::")
+# These errors name only the innermost struct.
+LOSS_ERROR = re.compile(r"is_not_serialized|only_the_base|is_not_adapted|name_is_ambiguous")
 
 
 class Diagnostic(NamedTuple):
@@ -63,15 +64,14 @@ def problem_of(diagnostics, outcomes, path):
     first = diagnostics[0]
     if first.outcome not in outcomes:
         return f"{first.outcome} in place of {' or '.join(outcomes)}"
-    if not (CASTY_ERROR if first.outcome == ERROR else CASTY_WARNING).search(first.line):
+    if not CASTY_ERROR.search(first.line):
         return f"{first.outcome} that is not from casty::wire"
     if len(diagnostics) > 1:
         return "more than one diagnostic"
-    text, steps = (first.text, path) if first.outcome == ERROR else (first.line, path[-1:])
-    for owner, position in steps:
+    for owner, position in path[-1:] if LOSS_ERROR.search(first.text) else path:
         # g++ may also print arguments as `Owner = Case1; Place = casty::field<2>`.
         field = rf"casty::field<{position or '[1-9][0-9]*'}U?>"
-        if not re.search(rf"\b{owner}(?:, |; \w+ = ){field}", text):
+        if not re.search(rf"\b{owner}(?:, |; \w+ = ){field}", first.text):
             return f"{first.outcome} that does not name the field"
     return ""
 

@@ -8,12 +8,15 @@ import unittest
 import nestings
 from catalog import AWKWARD, INT
 from generator import Generator, simpler_structs
-from model import REFUSED, SUPPORTED, WARNED, Field, Struct, Wrapped, path_to_fault, types_in
+from model import REFUSED, SUPPORTED, Field, Struct, Wrapped, path_to_fault, types_in
 from oracle import by_case, diagnostics_in, problem_of
 from round_trips import CATALOGS
 
 PATH = [("Case7", 2), ("Case7Part1", 1)]
 REFUSAL = """a.hpp: In instantiation of 'no<Case7, casty::field<2>, Case7Part1, casty::field<1> >':
+a.hpp:1:2: error: static assertion failed: casty::wire: a fact; a remedy
+"""
+LOSS = """a.hpp: In instantiation of 'field_is_not_adapted<Case7Part1, casty::field<1> >':
 a.hpp:1:2: error: static assertion failed: casty::wire: a fact; a remedy
 """
 DEPRECATION = "a.hpp:1:2: warning: 'f<Case7Part1, casty::field<1>>' is deprecated: casty::wire: a\n"
@@ -32,11 +35,11 @@ def structs(seed, count):
 class Tests(unittest.TestCase):
     def test_one_diagnostic_that_names_the_field_passes(self):
         self.assertEqual(problem(REFUSAL, REFUSED), "")
-        self.assertEqual(problem(DEPRECATION, WARNED), "")
+        self.assertEqual(problem(LOSS, REFUSED), "")
 
     def test_a_diagnostic_of_another_kind_fails(self):
         self.assertIn("in place of", problem(DEPRECATION, SUPPORTED))
-        self.assertIn("in place of", problem(REFUSAL, WARNED))
+        self.assertIn("in place of", problem(DEPRECATION, REFUSED))
 
     def test_an_error_of_another_library_fails(self):
         self.assertIn("not from", problem(REFUSAL.replace("casty::wire", "cereal"), REFUSED))
@@ -47,7 +50,7 @@ class Tests(unittest.TestCase):
     def test_a_wrong_position_in_any_step_fails(self):
         self.assertIn("does not name", problem(REFUSAL.replace("<1>", "<11>"), REFUSED))
         self.assertIn("does not name", problem(REFUSAL.replace("<2>", "<1>"), REFUSED))
-        self.assertIn("does not name", problem(DEPRECATION.replace("<1>", "<2>"), WARNED))
+        self.assertIn("does not name", problem(LOSS.replace("<1>", "<2>"), REFUSED))
 
     def test_a_note_assigns_its_error_to_a_case(self):
         output = REFUSAL + OTHER_ERROR + "b.cpp:5:6: note: in instantiation of 'f<Case8>'\n"

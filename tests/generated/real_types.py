@@ -4,7 +4,7 @@ A type either has a `casty::stored_as` in a program or not, so there are two cat
 """
 
 from catalog import same_fields, with_stored_twin
-from model import NEVER_SILENT, alias
+from model import WORKS_OR_REFUSED, alias
 
 # For pkg-config. Boost and nlohmann's JSON need no flags.
 MODULES = ["eigen3", "protobuf", "absl_btree", "absl_cord", "absl_flat_hash_map", "absl_int128",
@@ -12,7 +12,7 @@ MODULES = ["eigen3", "protobuf", "absl_btree", "absl_cord", "absl_flat_hash_map"
 
 
 def real(name, spelling, header, make, to_number, same="a == b"):
-    entry = alias(name, spelling, make, same, outcomes=NEVER_SILENT, headers=(header,))
+    entry = alias(name, spelling, make, same, outcomes=WORKS_OR_REFUSED, headers=(header,))
     return with_stored_twin(entry, to_number)
 
 

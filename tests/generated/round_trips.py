@@ -3,7 +3,7 @@
 
 A struct of supported types must compile without a diagnostic, and be equal in each field after
 wire::encode_stored and wire::decode_stored. For any other struct, the catalog states whether the
-compiler must give one error or one warning, which has to name the field.
+compiler must give one error, which has to name the field.
 
 Prints each failure, a small program for the first ones, and `N passed, N failed` last.
 """

@@ -18,13 +18,14 @@ COMMANDS = pathlib.Path(sys.argv[1])
 COMPILER = [each for each in sys.argv[2:] if pathlib.Path(each).name != "ccache"]
 STRICT = ["-Wall", "-Wextra", "-Wpedantic", "-Werror"]
 PROGRAM = """
-#include <string>
-#include <casty/core/ref.hpp>
-struct Say { TEXT text; };
-void say(casty::actor_ref<Say> ref, int number) { ref.tell<Say>(std::to_string(number)); }
+#include <casty/actor.hpp>
+struct Say { int number; };
+auto speaker() {
+  return casty::behaviors::with_state<Say>(Say{}, [](auto&, MESSAGE) { return casty::behaviors::same; });
+}
 """
-CORRECT = PROGRAM.replace("TEXT", "std::string")
-DANGLING = PROGRAM.replace("TEXT", "std::string_view")
+CORRECT = PROGRAM.replace("MESSAGE", "const Say&")
+DOUBTFUL = PROGRAM.replace("MESSAGE", "const auto&")
 
 
 def include_flags():
@@ -48,10 +49,10 @@ class InOneStep(unittest.TestCase):
         return compile_with(*flags, *include_flags(), "-fsyntax-only", self.source_of(program))
 
     def test_a_mistake_gives_one_warning_that_names_the_message_and_the_line(self):
-        status, output = self.compile(DANGLING)
+        status, output = self.compile(DOUBTFUL)
 
         self.assertEqual((status, output.count(": warning: ")), (0, 1), output)
-        self.assertRegex(output, "warning: .*Say.*refers to a temporary")
+        self.assertRegex(output, "warning: .*Say.*name that type")
         self.assertIn("program.cpp:5:", output)
 
     def test_a_correct_program_passes_strict_flags(self):

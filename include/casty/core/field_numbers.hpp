@@ -10,6 +10,8 @@
 ///   `double` to floating-point types, and other integers to types of at least their size. If the
 ///   value does not fit, the call throws.
 /// - All other conversions between numbers are compile errors.
+///
+/// A `std::optional` of a number has the rules of that number.
 #pragma once
 
 #include <limits>
@@ -18,10 +20,8 @@
 #include <type_traits>
 #include <utility>
 
-#include "casty/core/detail/dangling_views.hpp"
 #include "casty/core/detail/diagnostic.hpp"
 #include "casty/core/detail/field_probes.hpp"
-#include "casty/core/detail/warning.hpp"
 #include "casty/meta/initializers.hpp"
 #include "casty/meta/type_name.hpp"
 
@@ -119,13 +119,50 @@ struct field_number {
   number value;
 };
 
+// The constructor of a `std::optional` takes any number, so braces do not refuse one that narrows.
+// This probe converts only to an optional of such a number type.
+template <class Number>
+struct narrowing_probe {
+  template <template <class> class Optional, class Field>
+    requires std::is_arithmetic_v<Field> && (!is_wider<Number, Field>) &&
+             requires(Optional<Field>& optional) { optional.has_value(); }
+  operator Optional<Field>() const noexcept {
+    __builtin_unreachable();
+  }
+};
+// Only a field that takes anything, such as a `std::any`, takes this one.
+struct useless_probe {};
+
+template <class Message, class Argument, unsigned Position, class Positions, class... Arguments>
+concept narrows_into_optional = is_number<Argument> &&
+                                fits_at<Message, narrowing_probe<std::remove_cvref_t<Argument>>,
+                                        Position, Positions, Arguments...> &&
+                                !fits_at<Message, useless_probe, Position, Positions, Arguments...>;
+
+template <class Message, class Positions, class... Arguments>
+inline constexpr bool has_narrowed_optional = false;
+template <class Message, unsigned... Positions, class... Arguments>
+inline constexpr bool
+    has_narrowed_optional<Message, std::integer_sequence<unsigned, Positions...>, Arguments...> =
+        (narrows_into_optional<Message, Arguments, Positions,
+                               std::integer_sequence<unsigned, Positions...>, Arguments...> ||
+         ...);
+
+template <class Message, class... Arguments>
+concept fits_unconverted =
+    meta::initialized_by<Message, Arguments...> &&
+    !(std::is_aggregate_v<Message> && (is_number<Arguments> || ...) &&
+      has_narrowed_optional<Message, std::make_integer_sequence<unsigned, sizeof...(Arguments)>,
+                            Arguments...>);
+
 // Passes the argument for the field at `Position`; converts it only if it would narrow.
 template <class Message, unsigned Position, class... Arguments, class Argument>
 constexpr decltype(auto) pass_field(Argument&& argument) {
   using positions = std::make_integer_sequence<unsigned, sizeof...(Arguments)>;
   using converted = field_number<Message, Argument>;
   if constexpr (!is_number<Argument> ||
-                fits_at<Message, Argument, Position, positions, Arguments...>) {
+                (fits_at<Message, Argument, Position, positions, Arguments...> &&
+                 !narrows_into_optional<Message, Argument, Position, positions, Arguments...>)) {
     return static_cast<Argument&&>(argument);
   } else if constexpr (fits_at<Message, converted, Position, positions, Arguments...>) {
     return converted{argument};
@@ -143,7 +180,7 @@ constexpr decltype(auto) pass_field(Argument&& argument) {
 template <class Message, class... Arguments>
 inline constexpr bool is_built_without_throw = false;
 template <class Message, class... Arguments>
-  requires meta::initialized_by<Message, Arguments...>
+  requires fits_unconverted<Message, Arguments...>
 inline constexpr bool is_built_without_throw<Message, Arguments...> =
     noexcept(Message{std::declval<Arguments>()...});
 
@@ -157,10 +194,7 @@ void build_with_numbers(void* storage, std::integer_sequence<unsigned, Positions
 template <class Message, class... Arguments>
 [[gnu::always_inline]] inline void build_message(void* storage, Arguments&&... arguments) noexcept(
     is_built_without_throw<Message, Arguments...>) {
-  if constexpr (fills_view_with_temporary<Message, Arguments...>) {
-    detail::warn<view_of_temporary<Message, Arguments...>>();
-  }
-  if constexpr (meta::initialized_by<Message, Arguments...>) {
+  if constexpr (fits_unconverted<Message, Arguments...>) {
     ::new (storage) Message{std::forward<Arguments>(arguments)...};
   } else if constexpr (fits_with_converted_numbers<Message, Arguments...>) {
     detail::build_with_numbers<Message>(

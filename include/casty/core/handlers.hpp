@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "casty/core/behavior.hpp"
+#include "casty/core/detail/warning.hpp"
 #include "casty/core/handler_errors.hpp"  // IWYU pragma: export
 #include "casty/core/protocol.hpp"
 #include "casty/core/task.hpp"

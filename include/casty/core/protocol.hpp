@@ -6,7 +6,6 @@
 #include <type_traits>
 
 #include "casty/core/detail/diagnostic.hpp"
-#include "casty/core/detail/warning.hpp"
 #include "casty/meta/type_list.hpp"
 
 namespace casty {
@@ -169,19 +168,19 @@ using if_defined = std::enable_if_t<(sizeof(First) + sizeof(Second) > 0), int>;
 template <class Protocol, class Message>
 using if_defined_or = if_defined<std::conditional_t<__is_same(Protocol, Message), int, Protocol>>;
 
+// diagnostic
 template <class... Types>
-struct inspect_declared_protocol {
-  template <class...>
-  [[deprecated("casty::protocol: a protocol is only declared where its messages are checked; "
-               "include its definition before this use")]]
-  static constexpr void warning() {}
+struct inspect_declared_protocol : diagnostic {
+  static_assert(is_free_of<inspect_declared_protocol>,
+                "casty::protocol: a protocol is only declared where its messages are checked; "
+                "include its definition before this use");
 };
 
 // Without a definition, a protocol is only known to match itself.
 template <class First, class Second>
 consteval bool match_declared() {
   if constexpr (!std::is_same_v<First, Second>) {
-    detail::warn<inspect_declared_protocol<First, Second>>();
+    (void)sizeof(inspect_declared_protocol<First, Second>);
   }
   return std::is_same_v<First, Second>;
 }

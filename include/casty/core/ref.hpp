@@ -159,7 +159,7 @@ class actor_ref {
   template <class Message, class Make>
   [[gnu::always_inline]] void deliver(const Make& make) const {
     if constexpr (detail::has_urgent_mark<Protocol> && !__is_same(Protocol, Message)) {
-      detail::warn<detail::urgent_mark_on_protocol<Protocol>>();
+      detail::urgent_mark_on_protocol<Protocol>::see();
     }
     constexpr unsigned position = meta::index_of<messages_of<Protocol>, Message>;
     detail::envelope* open =
@@ -183,7 +183,7 @@ class actor_ref {
   template <class Message>
   [[nodiscard]] std::uint16_t tag_of() const noexcept {
     if constexpr (detail::has_urgent_mark<Protocol> && !__is_same(Protocol, Message)) {
-      detail::warn<detail::urgent_mark_on_protocol<Protocol>>();
+      detail::urgent_mark_on_protocol<Protocol>::see();
     }
     constexpr unsigned position = meta::index_of<messages_of<Protocol>, Message>;
     return to_.table == 0 ? static_cast<std::uint16_t>(position)

@@ -121,13 +121,6 @@ class reply_to {
       value_may_not_fit_the_reply<Reply, std::remove_cvref_t<Value>>::see();
     }
   }
-  /// Gives a warning, because the reply is a view, and would outlive the temporary `owner`.
-  template <detail::owning_temporary Owner>
-    requires(detail::is_view_type<Reply> && std::is_convertible_v<Owner, Reply>)
-  void tell(Owner&& owner) const {
-    detail::warn<detail::view_of_temporary<Reply, Owner>>();
-    tell(static_cast<Reply>(std::forward<Owner>(owner)));
-  }
 
   /// Sends the value of a result, or fails the ask with its error. So an actor can pass on the
   /// outcome of its own ask.

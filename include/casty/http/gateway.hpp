@@ -136,8 +136,7 @@ class http_gateway {
     } else if constexpr (!std::is_void_v<detail::route_complaint<Message>>) {
       detail::route_complaint<Message>::see();
     } else if constexpr (detail::omits_reply<Message>) {
-      detail::warn<reply_to_is_not_adapted<Message>>();
-      return {};
+      reply_to_is_not_adapted<Message>::see();
     } else {
       return detail::typed_route<Protocol, Message>::template make<HasPlainAsk>();
     }

@@ -15,7 +15,6 @@
 #include <utility>
 
 #include "casty/core/detail/diagnostic.hpp"
-#include "casty/core/detail/warning.hpp"
 #include "casty/core/task.hpp"
 #include "casty/persistence/detail/derived_name.hpp"
 #include "casty/persistence/detail/stored_message.hpp"
@@ -111,13 +110,12 @@ inline constexpr bool can_hold_failure<future<Value>> = true;
 template <class Value>
 inline constexpr bool can_hold_failure<result<Value>> = true;
 
+// diagnostic
 template <class Call>
-struct result_of_performer_is_ignored {
-  template <class...>
-  [[deprecated(
-      "casty::perform: the returned task, future or result is ignored, so a failed call "
-      "counts as done; throw on failure, or take a reply_to")]]
-  static constexpr void warning() {}
+struct result_of_performer_is_ignored : diagnostic {
+  static_assert(is_free_of<result_of_performer_is_ignored>,
+                "casty::perform: the returned task, future or result is ignored, so a failed call "
+                "counts as done; throw on failure, or take a reply_to");
 };
 
 template <class Call, class Function>
@@ -141,7 +139,7 @@ class typed_performer final : public performer {
       });
     } else if constexpr (std::is_same_v<reply_type, done>) {
       if constexpr (can_hold_failure<decltype(function_(asked, key))>) {
-        detail::warn<result_of_performer_is_ignored<Call>>();
+        result_of_performer_is_ignored<Call>::see();
       }
       (void)function_(asked, key);
       ended([&] { return outcome_of(call, key, done{}); });

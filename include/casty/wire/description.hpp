@@ -20,7 +20,6 @@
 #include <string_view>
 #include <type_traits>
 
-#include "casty/core/detail/warning.hpp"
 #include "casty/wire/detail/enum_functions.hpp"
 #include "casty/wire/detail/shapes.hpp"
 #include "casty/wire/members.hpp"
@@ -151,7 +150,7 @@ constexpr void describe_fields(Sink& to, std::index_sequence<Positions...>,
 template <class Type, class... Above, class Sink>
 constexpr void describe(Sink& to) {
   if constexpr (has_unused_stored_as<Type>) {
-    casty::detail::warn<stored_as_is_ignored<Type>>();
+    (void)sizeof(stored_as_is_ignored<Type>);
   }
   if constexpr (portable_number<Type>) {
     to.put(detail::number_name<Type>());

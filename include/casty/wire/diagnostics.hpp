@@ -1,6 +1,6 @@
 /// @file
-/// The compile errors for types that cannot be serialized, and the warnings for types that may lose
-/// data. Each names the responsible field.
+/// The compile errors for types that cannot be serialized, or that would lose data. Each names the
+/// responsible field.
 #pragma once
 
 #include <type_traits>
@@ -154,100 +154,91 @@ struct accessor_is_read_only : detail::diagnostic {
                 "casty::stored_as for the class");
 };
 
-/// Warning for `wire::encode_stored` with a type that can only be written. `Reason` is the
+// diagnostic
+/// Diagnostic for `wire::encode_stored` with a type that can only be written. `Reason` is the
 /// diagnostic that decoding would give.
 template <class Reason>
-struct cannot_be_read_back {
-  template <class...>
-  [[deprecated(
-      "casty::wire::encode_stored: the type has a const field, only a save or only getters, so it "
-      "cannot be read back; make it readable, or call wire::encode")]]
-  static constexpr void warning() {}
+struct cannot_be_read_back : detail::diagnostic {
+  static_assert(detail::is_free_of<cannot_be_read_back>,
+                "casty::wire::encode_stored: the type has a const field, only a save or only "
+                "getters, so it cannot be read back; make it readable, or call wire::encode");
 };
 
-/// Warning for a container whose comparator or hash function has a state. Only the elements are
+// diagnostic
+/// Diagnostic for a container whose comparator or hash function has a state. Only the elements are
 /// serialized, so the reader sorts or hashes them with the object that its own container has.
 template <class Type, class Place, class Container>
-struct comparator_is_not_serialized {
-  template <class...>
-  [[deprecated(
-      "casty::wire: the state of a container's comparator or hasher is lost; use one without a "
-      "state, or casty::stored_as, or set is_lossless in casty::schema (if stored bytes change, "
-      "add a version and an upcaster)")]]
-  static constexpr void warning() {}
+struct comparator_is_not_serialized : detail::diagnostic {
+  static_assert(detail::is_free_of<comparator_is_not_serialized>,
+                "casty::wire: the state of a container's comparator or hasher is lost; use one "
+                "without a state, or casty::stored_as, or set is_lossless in casty::schema (if "
+                "stored bytes change, add a version and an upcaster)");
 };
 
-/// Warning for a class whose only serialization functions are those of a base class.
+// diagnostic
+/// Diagnostic for a class whose only serialization functions are those of a base class.
 template <class Type, class Place, class Derived>
-struct only_the_base_is_serialized {
-  template <class...>
-  [[deprecated(
-      "casty::wire: a class inherits its serialization, so its own fields are lost; give it its "
-      "own functions, or casty::stored_as, or set is_lossless in casty::schema (if stored bytes "
-      "change, add a version and an upcaster)")]]
-  static constexpr void warning() {}
+struct only_the_base_is_serialized : detail::diagnostic {
+  static_assert(detail::is_free_of<only_the_base_is_serialized>,
+                "casty::wire: a class inherits its serialization, so its own fields are lost; give "
+                "it its own functions, or casty::stored_as, or set is_lossless in casty::schema "
+                "(if stored bytes change, add a version and an upcaster)");
 };
 
-/// Warning for a struct that has more fields than its adaptation for Boost.Hana lists.
+// diagnostic
+/// Diagnostic for a struct that has more fields than its adaptation for Boost.Hana lists.
 template <class Type, class Place, class Adapted>
-struct field_is_not_adapted {
-  template <class...>
-  [[deprecated(
-      "casty::wire: the adaptation for Boost.Hana leaves out a field, which is lost; list it, or "
-      "set is_lossless in casty::schema")]]
-  static constexpr void warning() {}
+struct field_is_not_adapted : detail::diagnostic {
+  static_assert(detail::is_free_of<field_is_not_adapted>,
+                "casty::wire: the adaptation for Boost.Hana leaves out a field, which is lost; "
+                "list it, or set is_lossless in casty::schema");
 };
 
-/// Warning for an adaptation whose names cannot identify the fields in a schema or in JSON.
+// diagnostic
+/// Diagnostic for an adaptation whose names cannot identify the fields in a schema or in JSON.
 template <class Type, class Place, class Adapted>
-struct adapted_name_is_ambiguous {
-  template <class...>
-  [[deprecated(
-      "casty::wire: the adaptation for Boost.Hana repeats a name, or has one of /{}<>,=*^ in a "
-      "name; list each field once under a plain name (for a stored type, add a version and an "
-      "upcaster)")]]
-  static constexpr void warning() {}
+struct adapted_name_is_ambiguous : detail::diagnostic {
+  static_assert(detail::is_free_of<adapted_name_is_ambiguous>,
+                "casty::wire: the adaptation for Boost.Hana repeats a name, or has one of "
+                "/{}<>,=*^ in a name; list each field once under a plain name (for a stored type, "
+                "add a version and an upcaster)");
 };
 
-/// Warning for an `upcast` in `casty::schema` whose parameter type cannot be deduced.
+// diagnostic
+/// Diagnostic for an `upcast` in `casty::schema` whose parameter type cannot be deduced.
 template <class Type>
-struct upcast_is_ignored {
-  template <class...>
-  [[deprecated(
+struct upcast_is_ignored : detail::diagnostic {
+  static_assert(
+      detail::is_free_of<upcast_is_ignored>,
       "casty::schema: an upcast that is overloaded, a template or private is never called; keep "
-      "one public function for the previous version, and give that version its own upcast")]]
-  static constexpr void warning() {}
+      "one public function for the previous version, and give that version its own upcast");
 };
 
-/// Warning for a `casty::stored_as` without effect. It is malformed, or it would change the bytes
-/// that release 0.5 has stored.
+// diagnostic
+/// Diagnostic for a `casty::stored_as` without effect. It is malformed, or it would change the
+/// bytes that release 0.5 has stored.
 template <class Type>
-struct stored_as_is_ignored {
-  template <class...>
-  [[deprecated(
-      "casty::stored_as: other functions write this type, as they did in release 0.5; add `static "
-      "constexpr bool replaces_functions = true;` to the specialization, unless such data is "
-      "stored")]]
-  static constexpr void warning() {}
+struct stored_as_is_ignored : detail::diagnostic {
+  static_assert(detail::is_free_of<stored_as_is_ignored>,
+                "casty::stored_as: other functions write this type, as they did in release 0.5; "
+                "add `static constexpr bool replaces_functions = true;` to the specialization, "
+                "unless such data is stored");
 };
 
 template <class Type>
   requires(!wire::detail::has_stored_as<Type> && !wire::detail::fixed_enum<Type>)
-struct stored_as_is_ignored<Type> {
-  template <class...>
-  [[deprecated(
+struct stored_as_is_ignored<Type> : detail::diagnostic {
+  static_assert(
+      detail::is_free_of<stored_as_is_ignored>,
       "casty::stored_as: the specialization is ignored; give it the public static functions "
-      "`Stored to_stored(const Type&)` and `Type from_stored(Stored)`, or remove it")]]
-  static constexpr void warning() {}
+      "`Stored to_stored(const Type&)` and `Type from_stored(Stored)`, or remove it");
 };
 
 template <wire::detail::fixed_enum Enum>
-struct stored_as_is_ignored<Enum> {
-  template <class...>
-  [[deprecated(
-      "casty::stored_as: an enum with a fixed type is always stored as its number; remove the "
-      "specialization, or wrap the enum in a class")]]
-  static constexpr void warning() {}
+struct stored_as_is_ignored<Enum> : detail::diagnostic {
+  static_assert(detail::is_free_of<stored_as_is_ignored>,
+                "casty::stored_as: an enum with a fixed type is always stored as its number; "
+                "remove the specialization, or wrap the enum in a class");
 };
 
 }  // namespace casty

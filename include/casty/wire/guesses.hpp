@@ -4,8 +4,7 @@
 ///
 /// Proven types are numbers, enums, standard containers whose comparators and hashers have no
 /// state, and aggregates, all with proven parts; a `casty::stored_as` of those; and classes with
-/// their own functions for cereal. casty serializes a guess only if the program asks for its bytes,
-/// and the compiler then gives a warning.
+/// their own functions for cereal. The compiler refuses to serialize a guess.
 ///
 /// `is_lossless = true` in the `casty::schema` of a struct declares that nothing is lost in it or
 /// in its fields. The struct then counts as proven.
@@ -16,7 +15,6 @@
 #include <string_view>
 #include <type_traits>
 
-#include "casty/core/detail/warning.hpp"  // IWYU pragma: export
 #include "casty/wire/detail/inherited_functions.hpp"
 #include "casty/wire/detail/unlisted_fields.hpp"
 #include "casty/wire/diagnostics.hpp"
@@ -116,15 +114,15 @@ using guess = decltype(detail::guess_in<Type, Type, 0>());
 template <class Type>
 concept is_guessed = !std::is_same_v<guess<Type>, no_flaw>;
 
-// The argument of `casty::detail::warn`.
+// The diagnostic of such a type.
 template <is_guessed Type>
-using guess_warning = decltype(detail::explain(guess<Type>{}));
+using guess_error = decltype(detail::explain(guess<Type>{}));
 
-// The same for the log. Empty for a proven type.
+// The same as text. Empty for a proven type.
 template <class Type>
 inline constexpr std::string_view guess_text = {};
 template <is_guessed Type>
-inline constexpr std::string_view guess_text<Type> = meta::type_name<guess_warning<Type>>;
+inline constexpr std::string_view guess_text<Type> = meta::type_name<guess_error<Type>>;
 
 }  // namespace detail
 

@@ -26,8 +26,8 @@ namespace casty {
 ///       static constexpr std::uint32_t names_revision = 1;              // see below
 ///     };
 ///
-/// An entity refuses to start if a field or an enumerator of a stored type has changed its place.
-/// If you have exchanged names on purpose, and the stored values are right, raise `names_revision`.
+/// A reader matches enumerators by their names, and refuses a field that has changed its place. If
+/// you have exchanged names on purpose, and the stored values are right, raise `names_revision`.
 ///
 /// A new field at the end with a default value needs no specialization: a reader defaults missing
 /// fields, and skips unknown ones. Every other change of a stored type needs a new version, and an

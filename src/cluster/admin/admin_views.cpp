@@ -137,11 +137,6 @@ void admin::add_types(observe::node_report& report, duration now) const {
     if (!reason.empty() && std::ranges::none_of(report.findings, has_reason)) {
       report.findings.push_back({"unusable_type", unusable_text(each, reason)});
     }
-    if (each.has_one_copy) {
-      report.findings.push_back({"one_copy", "Only this node hosts '" + each.name +
-                                                 "', so its events have one copy. Host the type "
-                                                 "on the other members, too."});
-    }
   }
 }
 

@@ -1,6 +1,6 @@
-// expect: inspect_declared_protocol*Till*include its definition
+// expect: casty::protocol: a protocol is only declared
+// expect-note: inspect_declared_protocol<*Till
 // lines: g++ 16 clang 26
-// flags: -Werror=deprecated-declarations
 #include "casty/actor.hpp"
 
 #include "../support/bank.hpp"

@@ -1,5 +1,5 @@
-// expect: urgent_mark_is_not_a_constant*Halt*the member is not a static constant
-// flags: -Werror=deprecated-declarations
+// expect: casty::casty_urgent: the member is not a static constant
+// expect-note: urgent_mark_is_not_a_constant<Halt>
 // lines: g++ 16 clang 30
 #include "casty/actor.hpp"
 

@@ -1,5 +1,5 @@
-// expect: urgent_mark_on_protocol*Alarms*a protocol cannot be urgent
-// flags: -Werror=deprecated-declarations
+// expect: casty::casty_urgent: a protocol cannot be urgent
+// expect-note: urgent_mark_on_protocol<Alarms>
 #include "casty/actor.hpp"
 
 struct Halt {};

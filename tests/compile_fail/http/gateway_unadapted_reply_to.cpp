@@ -1,6 +1,6 @@
-// expect: reply_to_is_not_adapted*Find*leaves out the request's reply_to
+// expect: casty::http_gateway: the adaptation for Boost.Hana leaves out
+// expect-note: reply_to_is_not_adapted<Find>
 // lines: g++ 25 clang 30
-// flags: -Werror=deprecated-declarations
 #include <boost/hana/adapt_struct.hpp>
 
 #include "casty/http/gateway.hpp"

@@ -1,6 +1,6 @@
-// expect: result_of_performer_is_ignored*Notify*counts as done
+// expect: casty::perform: the returned task, future or result is ignored
+// expect-note: result_of_performer_is_ignored<Notify>
 // lines: g++ 22 clang 38
-// flags: -Werror=deprecated-declarations
 #include "casty/persistence/calls.hpp"
 
 struct Notify {

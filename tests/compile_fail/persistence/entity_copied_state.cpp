@@ -1,6 +1,6 @@
-// expect: command_handler_copies_the_state*Put*Tally*its changes are lost
+// expect: casty::on_command: the handler takes a copy of the state
+// expect-note: command_handler_copies_the_state<Put, Tally>
 // lines: g++ 28 clang 45
-// flags: -Werror=deprecated-declarations
 #include "../support/short_entity.hpp"
 
 struct Tally {

@@ -1,6 +1,6 @@
-// expect: command_handler_copies_the_state*Count*Tally*its changes are lost
+// expect: casty::on_command: the handler takes a copy of the state
+// expect-note: command_handler_copies_the_state<Count, Tally>
 // lines: g++ 33 clang 50
-// flags: -Werror=deprecated-declarations
 #include "../support/ledger_events.hpp"
 
 struct Count {};

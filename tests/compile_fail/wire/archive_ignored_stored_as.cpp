@@ -1,4 +1,3 @@
-// flags: -Werror=deprecated-declarations
 // expect: casty::stored_as: other functions write this type
 // expect-note: stored_as_is_ignored<std::deque<char>
 // lines: g++ 24 clang 34

@@ -1,6 +1,6 @@
-// expect: cannot_be_read_back*Named*cannot be read back
+// expect: casty::wire::encode_stored: the type has a const field
+// expect-note: cannot_be_read_back<*Named
 // lines: g++ 25 clang 30
-// flags: -Werror=deprecated-declarations
 #include "casty/wire/codec.hpp"
 
 struct Named {

@@ -1,6 +1,6 @@
-// expect: upcast_is_ignored*Value*is never called
+// expect: casty::schema: an upcast that is overloaded
+// expect-note: upcast_is_ignored<*Value
 // lines: g++ 25 clang 30
-// flags: -Werror=deprecated-declarations
 #include "casty/wire/codec.hpp"
 
 struct Old {};

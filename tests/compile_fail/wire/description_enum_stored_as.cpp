@@ -1,6 +1,6 @@
-// expect: stored_as_is_ignored*Color*always stored as its number
+// expect: casty::stored_as: an enum with a fixed type
+// expect-note: stored_as_is_ignored<*Color
 // lines: g++ 31 clang 49
-// flags: -Werror=deprecated-declarations
 #include "casty/wire/codec.hpp"
 
 #ifdef CASTY_CONTROL

@@ -1,6 +1,6 @@
-// expect: stored_as_is_ignored*Value*the specialization is ignored
+// expect: casty::stored_as: the specialization is ignored
+// expect-note: stored_as_is_ignored<*Value
 // lines: g++ 31 clang 49
-// flags: -Werror=deprecated-declarations
 #include "casty/wire/codec.hpp"
 
 struct Value {

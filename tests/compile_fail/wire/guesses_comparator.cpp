@@ -1,6 +1,6 @@
-// expect: comparator_is_not_serialized*Scores*casty::field<1>*comparator or hasher is lost
+// expect: casty::wire: the state of a container
+// expect-note: comparator_is_not_serialized<*Scores*casty::field<1>
 // lines: g++ 25 clang 30
-// flags: -Werror=deprecated-declarations
 #include "casty/wire/codec.hpp"
 
 struct Scores {

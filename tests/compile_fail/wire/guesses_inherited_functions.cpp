@@ -1,6 +1,6 @@
-// expect: only_the_base_is_serialized*Path*its own fields are lost
+// expect: casty::wire: a class inherits its serialization
+// expect-note: only_the_base_is_serialized<*Path
 // lines: g++ 25 clang 30
-// flags: -Werror=deprecated-declarations
 #include "casty/wire/codec.hpp"
 
 struct Path : std::vector<int> {

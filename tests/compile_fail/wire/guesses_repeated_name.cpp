@@ -1,6 +1,6 @@
-// expect: adapted_name_is_ambiguous*Value*repeats a name
+// expect: casty::wire: the adaptation for Boost.Hana repeats a name
+// expect-note: adapted_name_is_ambiguous<*Value
 // lines: g++ 25 clang 30
-// flags: -Werror=deprecated-declarations
 #include <boost/hana/adapt_struct.hpp>
 
 #include "casty/wire/codec.hpp"

@@ -1,6 +1,6 @@
-// expect: field_is_not_adapted*Point*leaves out a field, which is lost
+// expect: casty::wire: the adaptation for Boost.Hana leaves out a field
+// expect-note: field_is_not_adapted<*Point
 // lines: g++ 25 clang 30
-// flags: -Werror=deprecated-declarations
 #include <boost/hana/adapt_struct.hpp>
 
 #include "casty/wire/codec.hpp"

@@ -1,6 +1,6 @@
-// expect: only_the_base_is_serialized*FlatFee*its own fields are lost
+// expect: casty::wire: a class inherits its serialization
+// expect-note: only_the_base_is_serialized<*FlatFee
 // lines: g++ 35 clang 45
-// flags: -Werror=deprecated-declarations
 #include <memory>
 
 #include "casty/wire/codec.hpp"

@@ -103,9 +103,8 @@ inline constexpr std::uint32_t reply_bytes =
 
 template <class Reply, class Request = void>
 inline constexpr reply_operations reply_operations_of{
-    {std::is_trivially_destructible_v<Reply> ? nullptr : &destroy_message<Reply>,
-     reply_offset<Reply>, reply_bytes<Reply>, detail::chain_of(reply_bytes<Reply>),
-     meta::type_name<Reply>},
+    {destructor_of<Reply>, reply_offset<Reply>, reply_bytes<Reply>,
+     detail::chain_of(reply_bytes<Reply>), meta::type_name<Reply>},
     request_name<Request>};
 
 inline constexpr std::uint32_t entity_id_text_bytes = block_unit;
@@ -113,8 +112,7 @@ inline constexpr std::uint32_t entity_id_text_bytes = block_unit;
 // The same for an ask to an entity.
 template <class Reply, class Request>
 inline constexpr reply_operations entity_reply_operations_of{
-    {std::is_trivially_destructible_v<Reply> ? nullptr : &destroy_message<Reply>,
-     reply_offset<Reply>, reply_bytes<Reply> + entity_id_text_bytes,
+    {destructor_of<Reply>, reply_offset<Reply>, reply_bytes<Reply> + entity_id_text_bytes,
      detail::chain_of(reply_bytes<Reply> + entity_id_text_bytes), meta::type_name<Reply>},
     request_name<Request>,
     true};

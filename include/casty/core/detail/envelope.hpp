@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "casty/core/detail/block.hpp"
+#include "casty/core/detail/message_views.hpp"
 #include "casty/core/detail/urgent.hpp"
 #include "casty/core/error.hpp"
 #include "casty/meta/type_name.hpp"
@@ -94,14 +95,20 @@ void destroy_message(void* storage) noexcept {
   static_cast<Message*>(storage)->~Message();
 }
 
+// Null if the destructor is trivial. Each message and each reply has it, so it refuses views.
+template <class Message>
+inline constexpr void (*destructor_of)(void*) noexcept = std::is_trivially_destructible_v<Message>
+                                                             ? nullptr
+                                                             : &destroy_message<Message>;
+template <has_view Message>
+inline constexpr void (*destructor_of<Message>)(void*) noexcept =
+    sizeof(message_contains_a_view<Message>) == 0 ? nullptr : &destroy_message<Message>;
+
 template <class Message>
 inline constexpr message_operations operations_of{
-    std::is_trivially_destructible_v<Message> ? nullptr : &destroy_message<Message>,
-    message_offset<Message>,
-    message_bytes<Message>,
-    detail::chain_of(message_bytes<Message>),
-    meta::type_name<Message>,
-    meta::detail::pretty<Message>().starts_with("casty::"),
+    destructor_of<Message>,   message_offset<Message>,
+    message_bytes<Message>,   detail::chain_of(message_bytes<Message>),
+    meta::type_name<Message>, meta::detail::pretty<Message>().starts_with("casty::"),
     marked_urgent<Message>};
 
 template <class Message>

@@ -4,24 +4,23 @@
 
 #include <type_traits>
 
-#include "casty/core/detail/warning.hpp"
+#include "casty/core/detail/diagnostic.hpp"
 
 namespace casty::detail {
 
+// diagnostic
 template <class Message>
-struct urgent_mark_is_not_a_constant {
-  template <class...>
-  [[deprecated(
-      "casty::casty_urgent: the member is not a static constant of type bool, so the message is "
-      "not urgent; write static constexpr bool casty_urgent = true;")]]
-  static constexpr void warning() {}
+struct urgent_mark_is_not_a_constant : diagnostic {
+  static_assert(is_free_of<urgent_mark_is_not_a_constant>,
+                "casty::casty_urgent: the member is not a static constant of type bool, so the "
+                "message is not urgent; write static constexpr bool casty_urgent = true;");
 };
 
+// diagnostic
 template <class Protocol>
-struct urgent_mark_on_protocol {
-  template <class...>
-  [[deprecated("casty::casty_urgent: a protocol cannot be urgent; move the mark to its messages")]]
-  static constexpr void warning() {}
+struct urgent_mark_on_protocol : diagnostic {
+  static_assert(is_free_of<urgent_mark_on_protocol>,
+                "casty::casty_urgent: a protocol cannot be urgent; move the mark to its messages");
 };
 
 template <class Type>
@@ -35,7 +34,7 @@ consteval bool read_urgent_mark() {
                 }) {
     return Message::casty_urgent;
   } else {
-    detail::warn<urgent_mark_is_not_a_constant<Message>>();
+    (void)sizeof(urgent_mark_is_not_a_constant<Message>);
     return false;
   }
 }

@@ -13,6 +13,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "casty/core/detail/diagnostic.hpp"
 #include "casty/core/read_only.hpp"
 #include "casty/http/detail/typed_watch.hpp"
 #include "casty/persistence/verdict.hpp"
@@ -24,14 +25,13 @@
 
 namespace casty {
 
-/// Warning for an exposed request whose adaptation for Boost.Hana does not list its `reply_to`.
+// diagnostic
+/// Diagnostic for an exposed request whose adaptation for Boost.Hana does not list its `reply_to`.
 template <class Request>
-struct reply_to_is_not_adapted {
-  template <class...>
-  [[deprecated(
-      "casty::http_gateway: the adaptation for Boost.Hana leaves out the request's reply_to, so "
-      "the request gets no route; add that field to the list")]]
-  static constexpr void warning() {}
+struct reply_to_is_not_adapted : detail::diagnostic {
+  static_assert(detail::is_free_of<reply_to_is_not_adapted>,
+                "casty::http_gateway: the adaptation for Boost.Hana leaves out the request's "
+                "reply_to, so the request gets no route; add that field to the list");
 };
 
 }  // namespace casty

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "casty/core/behaviors.hpp"
+#include "casty/core/detail/diagnostic.hpp"
 #include "casty/persistence/command_context.hpp"
 #include "casty/persistence/effect.hpp"
 #include "casty/runtime/context.hpp"
@@ -86,12 +87,12 @@ inline constexpr bool is_ignore = false;
 template <class... Parts>
 inline constexpr bool is_ignore<ignore_t<Parts...>> = true;
 
+// diagnostic
 template <class Message, class State>
-struct command_handler_copies_the_state {
-  template <class...>
-  [[deprecated("casty::on_command: the handler takes a copy of the state, so its changes are lost; "
-               "take the state by const reference, and change it with events")]]
-  static constexpr void warning() {}
+struct command_handler_copies_the_state : diagnostic {
+  static_assert(is_free_of<command_handler_copies_the_state>,
+                "casty::on_command: the handler takes a copy of the state, so its changes are "
+                "lost; take the state by const reference, and change it with events");
 };
 
 template <class Message>

@@ -181,7 +181,7 @@ class short_entity final
     const auto& function = detail::handler_at<rules::plan::template position<Message>>(
         this->parts_->on_command.handler_pack);
     if constexpr (copies_entity_state<form, decltype(this->state_)>) {
-      detail::warn<command_handler_copies_the_state<Message, decltype(this->state_)>>();
+      command_handler_copies_the_state<Message, decltype(this->state_)>::see();
     }
     if constexpr (std::is_void_v<typename form::parameter>) {
       if constexpr (form::takes_context) {  // `otherwise`

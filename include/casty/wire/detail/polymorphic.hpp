@@ -16,7 +16,6 @@
 
 #include <cereal/types/polymorphic.hpp>
 
-#include "casty/core/detail/warning.hpp"
 #include "casty/wire/detail/inherited_functions.hpp"
 #include "casty/wire/diagnostics.hpp"
 #include "casty/wire/probing.hpp"
@@ -70,7 +69,7 @@ void check_registered() {
                   requires !marked_lossless<Derived> && !converted<Derived> &&
                                known_to_cereal<Derived> && inherits_its_functions<Derived>;
                 }) {
-    casty::detail::warn<only_the_base_is_serialized<Derived, field<0>, Derived>>();
+    only_the_base_is_serialized<Derived, field<0>, Derived>::see();
   }
 }
 

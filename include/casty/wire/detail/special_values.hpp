@@ -18,7 +18,6 @@
 #include <cereal/cereal.hpp>
 
 #include "casty/core/detail/diagnostic.hpp"
-#include "casty/core/detail/warning.hpp"
 #include "casty/wire/archive_classes.hpp"
 #include "casty/wire/detail/class_versions.hpp"
 #include "casty/wire/detail/object_tracker.hpp"
@@ -206,8 +205,7 @@ template <class Archive, class Value>
 void process_special(Archive& archive, Value& value) {
   using plain = std::remove_const_t<Value>;
   if constexpr (ignores_stored_as<plain>) {
-    casty::detail::warn<stored_as_is_ignored<plain>>();
-    detail::process_opaque(archive, value);
+    stored_as_is_ignored<plain>::see();
   } else if constexpr (converted<plain>) {
     detail::process_converted(archive, value);
   } else if constexpr (has_converted_numbers<plain>) {

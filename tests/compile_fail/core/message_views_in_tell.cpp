@@ -1,5 +1,5 @@
-// expect: view_of_temporary*Say*a view in the message or reply refers to a temporary
-// flags: -Werror=deprecated-declarations
+// expect: casty::actor_ref: the message or reply has a view
+// expect-note: message_contains_a_view<Say>
 #include <string>
 
 #include "casty/actor.hpp"

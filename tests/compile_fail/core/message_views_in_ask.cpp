@@ -1,6 +1,6 @@
-// expect: view_of_temporary*Sum*a view in the message or reply refers to a temporary
+// expect: casty::actor_ref: the message or reply has a view
+// expect-note: message_contains_a_view<Sum>
 // lines: g++ 18 clang 25
-// flags: -Werror=deprecated-declarations
 #include <span>
 #include <vector>
 
