@@ -29,8 +29,7 @@ dump_lines::conversion::conversion(const wire::type_label& stored,
       has_names(known != nullptr && (upcast != nullptr || stored.version == known->version)),
       is_internal(known == nullptr && stored.name.starts_with("casty.")),
       name(known != nullptr ? dumped_name(*known) : stored.name),
-      forms(upcast != nullptr ? known->label->description : stored.description,
-            has_names ? known->names : nullptr) {}
+      forms(upcast != nullptr ? *known->label : stored, has_names ? known->names : nullptr) {}
 
 const dump_lines::conversion& dump_lines::conversion_for(const stored_type& type) {
   const wire::type_label& label = type.label();

@@ -40,6 +40,12 @@ bool input_archive::begin_uncounted_field() {
   return value_.missing == missing_fields::marked && value_.from.read_number<bool>();
 }
 
+void input_archive::check_repeated_key() const {
+  if (value_.missing == missing_fields::marked) {
+    value_.from.throw_bad("a map or set repeats a key");
+  }
+}
+
 void input_archive::check_count_of_bits(std::uint64_t count) const {
   if (!functions_.is_running || count > std::uint64_t{value_.from.left()} * CHAR_BIT) {
     value_.from.throw_bad("more elements than bytes are left");

@@ -3,23 +3,9 @@
 #include <string>
 
 #include "casty/core/error.hpp"
+#include "wire/label_marks.hpp"
 
 namespace casty::wire::detail {
-
-stored_plan::stored_plan(const type_label& stored, const type_label& local, bool* has_skipped) {
-  if (stored.description == local.description) [[likely]] {
-    return;
-  }
-  missing = missing_fields::defaulted;
-  if (!extends(local.description, stored.description)) {
-    fields = plan_for_stored(local.description, stored.description, has_skipped);
-    if (fields == nullptr) {
-      throw_unreadable(stored, local);
-    }
-  }
-}
-
-stored_plan::~stored_plan() = default;
 
 bool note_encoding(encoded_by& known, encoded_by chosen, std::string_view type) {
   if (known != encoded_by::nothing && known != chosen) {
@@ -38,8 +24,9 @@ void throw_unreadable(const type_label& stored, const type_label& expected) {
                 std::string(stored.name) + " has version " + std::to_string(stored.version) +
                     ", the newest known version is " + std::to_string(expected.version));
   }
-  throw error(errc::schema_mismatch, std::string(stored.description) + " cannot be read as " +
-                                         std::string(expected.description));
+  throw error(errc::schema_mismatch, schema_without_mark(stored.description) +
+                                         " cannot be read as " +
+                                         schema_without_mark(expected.description));
 }
 
 }  // namespace casty::wire::detail

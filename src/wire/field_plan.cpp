@@ -205,13 +205,17 @@ class field_plan::comparison {
   std::set<const schema_node*> checked_;
 };
 
-field_plan::field_plan(std::string_view local, std::string_view other, detail::origin source)
+field_plan::field_plan(std::string_view local, std::string_view other, detail::origin source,
+                       const detail::type_names* names, std::string_view signature)
     : other_text_(other), other_(other_text_) {
-  const schema_tree own(local);
+  const form_tree own(local, names);
   if (own.root() == nullptr || other_.root() == nullptr) {
     difference_ = "a schema is too long, too deep or invalid";
-  } else {
-    comparison(*this, local, source).compare(*own.root(), *other_.root(), {});
+    return;
+  }
+  comparison(*this, local, source).compare(*own.root()->node, *other_.root(), {});
+  if (names != nullptr) {
+    names_ = names_plan(*own.root(), *other_.root(), signature, source == detail::origin::peer);
   }
 }
 
@@ -247,56 +251,18 @@ void detail::check_alternative(const field_plan& plan, byte_reader next, std::si
   }
 }
 
+std::int64_t detail::local_enumerator(const field_plan& plan, std::uint64_t key,
+                                      std::int64_t other) {
+  return plan.names().local_value(key, other);
+}
+
+std::int64_t detail::other_enumerator(const field_plan& plan, std::uint64_t key,
+                                      std::int64_t local) {
+  return plan.names().other_value(key, local);
+}
+
 void input_archive::skip_fields(std::uint64_t key, std::uint64_t known, std::uint64_t stored) {
   value_.plan->skip_fields(value_.from, key, known, stored);
-}
-
-namespace {
-
-// A recovery asks for the same few plans again and again.
-std::shared_ptr<const field_plan> cached_plan_for(std::string_view local, std::string_view stored) {
-  struct cached_plan {
-    std::string local;
-    std::string stored;
-    std::shared_ptr<const field_plan> plan;
-  };
-  constexpr std::size_t cached_max = 64;
-  thread_local std::vector<cached_plan> cache;
-  for (const cached_plan& each : cache) {
-    if (each.local == local && each.stored == stored) {
-      return each.plan;
-    }
-  }
-  if (cache.size() == cached_max) {
-    cache.erase(cache.begin());
-  }
-  auto plan = std::make_shared<const field_plan>(local, stored, detail::origin::storage);
-  cache.push_back({std::string(local), std::string(stored), plan->fits() ? plan : nullptr});
-  return cache.back().plan;
-}
-
-}  // namespace
-
-std::shared_ptr<const field_plan> detail::plan_for_stored(std::string_view local,
-                                                          std::string_view stored,
-                                                          bool* has_skipped) {
-  auto plan = cached_plan_for(local, stored);
-  if (plan != nullptr && !plan->unknown_field().empty()) {
-    if (has_skipped == nullptr) {
-      return nullptr;
-    }
-    *has_skipped = true;
-  }
-  return plan;
-}
-
-bool detail::has_more_fields(std::string_view stored, std::string_view local) {
-  if (extends(local, stored)) {
-    return false;
-  }
-  const auto plan = cached_plan_for(local, stored);
-  return extends(stored, local) ||
-         (plan != nullptr && !(plan->unknown_field() + plan->unknown_alternative()).empty());
 }
 
 }  // namespace casty::wire

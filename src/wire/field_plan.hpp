@@ -12,6 +12,7 @@
 
 #include "casty/wire/bytes.hpp"
 #include "casty/wire/codec.hpp"
+#include "wire/names_plan.hpp"
 #include "wire/schema_tree.hpp"
 
 namespace casty::wire {
@@ -31,8 +32,14 @@ namespace casty::wire {
 /// @thread  Any.
 class field_plan {
  public:
-  field_plan(std::string_view local, std::string_view other, detail::origin source);
+  /// @param names      Of the local type. With them, the plan also compares the names.
+  /// @param signature  Of the other program's names; empty if it is unknown.
+  field_plan(std::string_view local, std::string_view other, detail::origin source,
+             const detail::type_names* names = nullptr, std::string_view signature = {});
 
+  [[nodiscard]] const std::string& other_schema() const noexcept { return other_text_; }
+  /// `fits` does not consider them.
+  [[nodiscard]] const names_plan& names() const noexcept { return names_; }
   [[nodiscard]] bool fits() const noexcept { return difference_.empty(); }
   /// Why the schemas do not fit: "field 2 of Deposit: i64 here, text there".
   [[nodiscard]] const std::string& difference() const noexcept { return difference_; }
@@ -82,6 +89,7 @@ class field_plan {
   std::string dropped_field_;
   std::string unknown_alternative_;
   std::string missing_alternative_;
+  names_plan names_;
 };
 
 }  // namespace casty::wire

@@ -7,6 +7,8 @@
 
 #include "casty/wire/json.hpp"
 #include "core/reject_if.hpp"
+#include "wire/label_marks.hpp"
+#include "wire/names_plan.hpp"
 
 namespace casty::wire {
 
@@ -75,7 +77,8 @@ void describe_fixed(form& made) {
 }
 
 void describe_struct(form& made) {
-  const bool is_date = made.node->text == detail::calendar_schema<std::chrono::year_month_day>;
+  const bool is_date =
+      name_without_mark(made.node->text) == detail::calendar_schema<std::chrono::year_month_day>;
   made.kind = is_date && made.names != nullptr ? form_kind::date : form_kind::structure;
   for (const schema_node* const each : made.node->parts) {
     const std::size_t at = made.words.size();
@@ -120,6 +123,21 @@ form_tree::form_tree(std::string_view description, const detail::type_names* nam
     : schema_(description) {
   if (schema_.root() != nullptr) {
     (void)add(*schema_.root(), names);
+  }
+}
+
+form_tree::form_tree(const type_label& stored, const detail::type_names* names)
+    : form_tree(stored.description, names) {
+  if (root() == nullptr) {
+    return;
+  }
+  const signature_segments written = read_signature(*schema_.root(), signature_in(stored));
+  for (form& each : forms_) {
+    const auto found = written.find(each.node);
+    if (each.kind == form_kind::enumeration && each.functions == nullptr &&
+        found != written.end()) {
+      each.words = enumerators_as_written(each, found->second);
+    }
   }
 }
 

@@ -67,6 +67,8 @@ class form_tree {
  public:
   /// @param names  May be null.
   form_tree(std::string_view description, const detail::type_names* names);
+  /// For values with this label. Their enumerators get the names that they had for the writer.
+  form_tree(const type_label& stored, const detail::type_names* names);
 
   /// Null if the description is invalid.
   [[nodiscard]] const form* root() const noexcept { return forms_.empty() ? nullptr : &forms_[0]; }

@@ -46,22 +46,10 @@ std::vector<std::string> named_words_of(const form& part) {
   return words;
 }
 
-std::uint32_t short_hash_of(const std::string& text) {
-  return static_cast<std::uint32_t>(fingerprint_of_text(text));
-}
-
-std::uint32_t digest_key_of(const detail::named_value& type, const std::string& path) {
-  return short_hash_of(std::string(type.label->name) + '/' + std::to_string(type.version) + '/' +
-                       std::to_string(type.names_revision) + path);
-}
-
-// @param form_of  Gives a word the form that it has in `other`.
-template <class Word, class Conversion>
-std::string find_moved_word(const form& part, const std::vector<Word>& other,
-                            const Conversion& form_of) {
+std::string find_moved_word(const form& part, const std::vector<std::string>& other) {
   const std::vector<std::string> words = named_words_of(part);
   for (std::size_t at = 0; at < words.size(); ++at) {
-    const auto found = std::ranges::find(other, form_of(words[at]));
+    const auto found = std::ranges::find(other, words[at]);
     const auto other_place = static_cast<std::size_t>(found - other.begin());
     if (words[at] != unnamed_word && found != other.end() && other_place != at) {
       return text_of_move(part, words[at], at, other_place);
@@ -79,6 +67,15 @@ std::string find_other_trait(const form& part, const std::string& stored) {
   return judged.verdict == compatibility::broken ? judged.reason : "";
 }
 
+std::string find_change(const form& part, const names_by_path& stored, const std::string& path) {
+  const auto known = stored.find(path);
+  if (known == stored.end()) {
+    return {};
+  }
+  const std::string moved = find_moved_word(part, known->second.words);
+  return moved.empty() ? find_other_trait(part, known->second.trait) : moved;
+}
+
 }  // namespace
 
 names_by_path names_in(const detail::named_value& type) {
@@ -94,12 +91,14 @@ names_by_path names_in(const detail::named_value& type) {
 
 std::string first_moved_name(const detail::named_value& type, const names_by_path& stored) {
   return search_parts(type, [&stored](const std::string& path, const form& part) {
-    const auto known = stored.find(path);
-    if (known == stored.end()) {
-      return std::string();
-    }
-    const std::string moved = find_moved_word(part, known->second.words, std::identity());
-    return moved.empty() ? find_other_trait(part, known->second.trait) : moved;
+    return find_change(part, stored, path);
+  });
+}
+
+std::string first_moved_field(const detail::named_value& type, const names_by_path& stored) {
+  return search_parts(type, [&stored](const std::string& path, const form& part) {
+    const bool is_matched = part.kind == form_kind::enumeration && part.functions == nullptr;
+    return is_matched ? std::string() : find_change(part, stored, path);
   });
 }
 
@@ -112,27 +111,6 @@ void update_names(names_by_path& stored, const names_by_path& own) {
       known.words[at] = part.words[at] == unnamed_word ? known.words[at] : part.words[at];
     }
   }
-}
-
-void add_to_digest(names_digest& digest, const detail::named_value& type) {
-  for (const auto& [path, part] : names_in(type)) {
-    std::vector<std::uint32_t> hashes(part.words.size());
-    std::ranges::transform(part.words, hashes.begin(), short_hash_of);
-    if (!hashes.empty()) {
-      // Two types with one name would contradict each other, so neither counts.
-      const auto [known, is_new] = digest.try_emplace(digest_key_of(type, path), hashes);
-      if (!is_new && known->second != hashes) {
-        known->second.clear();
-      }
-    }
-  }
-}
-
-std::string first_moved_name(const detail::named_value& type, const names_digest& other) {
-  return search_parts(type, [&](const std::string& path, const form& part) {
-    const auto known = other.find(digest_key_of(type, path));
-    return known == other.end() ? "" : find_moved_word(part, known->second, short_hash_of);
-  });
 }
 
 }  // namespace casty::wire

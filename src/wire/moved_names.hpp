@@ -5,7 +5,6 @@
 /// Added, removed and replaced names are no such change, because a rollback must be possible.
 #pragma once
 
-#include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
@@ -36,18 +35,14 @@ using casty::detail::part_names;
 using names_by_path = std::map<std::string, part_names>;
 
 [[nodiscard]] names_by_path names_in(const detail::named_value& type);
-/// Why `type` would misread values that have these names. Empty if it would not.
+/// Why `type` would misread values that have these names, and whose label has no mark. Empty if it
+/// would not.
 [[nodiscard]] std::string first_moved_name(const detail::named_value& type,
                                            const names_by_path& stored);
+/// The same for values with a mark, whose enumerators a reader matches by their names.
+[[nodiscard]] std::string first_moved_field(const detail::named_value& type,
+                                            const names_by_path& stored);
 /// Keeps the names that `own` lacks, because values with them may still be stored.
 void update_names(names_by_path& stored, const names_by_path& own);
-
-/// A short form for other nodes: 32-bit hashes of the words, by a hash of their type and path.
-using names_digest = std::map<std::uint32_t, std::vector<std::uint32_t>>;
-
-void add_to_digest(names_digest& digest, const detail::named_value& type);
-/// Like the other overload, but without the traits.
-[[nodiscard]] std::string first_moved_name(const detail::named_value& type,
-                                           const names_digest& other);
 
 }  // namespace casty::wire

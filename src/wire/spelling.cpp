@@ -114,12 +114,6 @@ void warn_of_assumed(std::string_view own, std::string_view other) {
                        "types, set casty::schema<Type>::name");
 }
 
-void warn_of_skipped(std::string_view own, std::string_view other) {
-  warn_once(other,
-            " is skipped; if it is another compiler's name for " + std::string(own) +
-                ", add it to casty::schema<Type>::former_names; otherwise set its name there");
-}
-
 respelled_text respell(const detail::spelled_text& own, std::string_view other) {
   const name_list own_names = names_in(own.text);
   const name_list other_names = names_in(other);

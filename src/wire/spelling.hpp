@@ -23,8 +23,7 @@ struct respelled_text {
 /// Compares two descriptions. The units of times may differ, too.
 [[nodiscard]] bool differ_only_in_namespaces(std::string_view one, std::string_view other);
 
-/// These functions write to stderr, once for each `own`.
+/// Writes to stderr, once for each `own`.
 void warn_of_assumed(std::string_view own, std::string_view other);
-void warn_of_skipped(std::string_view own, std::string_view other);
 
 }  // namespace casty::wire

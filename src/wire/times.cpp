@@ -138,8 +138,9 @@ std::int64_t detail::read_time(byte_reader& from, const field_plan& plan, time_f
 }
 
 // With the wrong unit, such a date appears in the first weeks of 1970, or after the year 50,000. A
-// program may have stored that on purpose, so the value is neither refused nor converted.
-void detail::check_unit_of_time(time_form local, std::int64_t count) {
+// program may have stored that on purpose, so the count alone proves nothing. It is not converted,
+// because other dates would remain wrong.
+void detail::check_unit_of_time(const field_plan* plan, time_form local, std::int64_t count) {
   constexpr chrono::sys_days first_day = chrono::year(2020) / 1 / 1;
   constexpr chrono::sys_days last_day = chrono::year(2099) / 12 / 31;
   const bool was_nanoseconds = local == time_form::microseconds;
@@ -149,13 +150,15 @@ void detail::check_unit_of_time(time_form local, std::int64_t count) {
     return;
   }
   const std::string unit = was_nanoseconds ? "nanoseconds" : "microseconds";
-  warn_once("a serialization function",
-            " has read a time that is probably wrong by a factor of 1,000, because it was written "
-            "with another standard library, in " +
-                unit +
-                "; give that time the type "
-                "std::chrono::sys_time<std::chrono::" +
-                unit + "> in all programs");
+  const std::string problem =
+      " has read a time that is probably wrong by a factor of 1,000, because it was written with "
+      "another standard library, in " +
+      unit + "; give that time the type std::chrono::sys_time<std::chrono::" + unit +
+      "> in all programs";
+  if (plan != nullptr && plan->names().has_other_clock()) {
+    throw error(errc::schema_mismatch, "a serialization function" + problem);
+  }
+  warn_once("a serialization function", problem);
 }
 
 template <class Type>

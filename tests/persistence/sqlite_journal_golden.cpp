@@ -155,7 +155,7 @@ std::string dump(const std::string& path) {
   return sql;
 }
 
-constexpr const char* golden_journal = "persistence/golden/journal_with_times.sql";
+constexpr const char* golden_journal = "persistence/golden/journal_with_marks.sql";
 
 TEST_CASE("persistence/sqlite_journal: a new journal matches the golden file") {
   const support::folder folder;
@@ -175,7 +175,8 @@ TEST_CASE("persistence/sqlite_journal: the journal of the golden file is read an
   const support::folder folder;
   const std::string path = folder.file("journal.sqlite");
   std::string golden = golden_journal;
-  SUBCASE("with times") {}
+  SUBCASE("with marks") {}
+  SUBCASE("with times") { golden = "persistence/golden/journal_with_times.sql"; }
   SUBCASE("with checksums") { golden = "persistence/golden/journal_with_checksums.sql"; }
   SUBCASE("without") { golden = "persistence/golden/journal.sql"; }
   casty::sqlite::database(path, nullptr)
@@ -194,7 +195,7 @@ TEST_CASE("persistence/sqlite_journal: the journal of the golden file is read an
   CHECK(stored[2].position == 6);
   CHECK(stored[2].entity == "acc-002");
   CHECK(stored[2].sequence == 2);
-  CHECK(stored[2].event.type == stored[1].event.type);
+  CHECK(stored[2].event.type.label().name == stored[1].event.type.label().name);
   CHECK(journal.snapshot("acc-001").newest->sequence == 3);
 }
 

@@ -3,11 +3,13 @@
 
 #include <array>
 #include <chrono>
+#include <compare>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -15,6 +17,7 @@
 
 #include <doctest/doctest.h>
 
+#include "casty/wire/codec.hpp"
 #include "support/json_enums.hpp"
 #include "wire/json_query.hpp"
 
@@ -238,6 +241,32 @@ TEST_CASE("wire/json_query: the type of a field decides how its parameter is rea
         R"({"text":"1e3","limit":1000,"all":true,"since":"2027-01-31T11:00:00Z","ids":null})");
   CHECK(search({{"text", "null"}}).starts_with(R"({"text":"null","limit":null)"));
   CHECK(search({{"text", R"(","\n)"}}).starts_with(R"({"text":"\",\"\\n",)"));
+}
+
+struct Seat {
+  std::int32_t number = 0;
+  std::optional<std::int32_t> row = 1;
+
+  friend auto operator<=>(const Seat&, const Seat&) = default;
+};
+
+TEST_CASE("wire/json_reader: two keys that differ only in a default are refused") {
+  const auto seats_of = [](std::string_view json) {
+    const wire::form_tree& forms = wire::detail::forms_of<std::set<Seat>>();
+    const std::string bytes =
+        wire::read_request(*forms.root(), json, wire::omitted_fields::initialized).bytes;
+    static constexpr wire::detail::value_kind kind{"seats"};
+    wire::detail::value_reading reading(kind, std::as_bytes(std::span(bytes)),
+                                        wire::missing_fields::marked, wire::detail::origin::peer,
+                                        nullptr, nullptr);
+    std::set<Seat> seats;
+    reading.archive()(seats);
+    return seats;
+  };
+
+  CHECK(seats_of(R"([{"number":7},{"number":7,"row":2}])").size() == 2);
+  CHECK_THROWS_WITH(seats_of(R"([{"number":7},{"number":7,"row":1}])"),
+                    doctest::Contains("repeats a key"));
 }
 
 TEST_CASE("wire/json_query: a wrong parameter is named") {

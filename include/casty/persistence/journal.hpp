@@ -32,7 +32,7 @@ class stored_type {
   /// The name and schema of a type in this program.
   template <class Type>
   [[nodiscard]] static stored_type of() {
-    static const stored_type known(wire::label_of<Type>);
+    static const stored_type known(wire::detail::labels_of<Type>().titled);
     return known;
   }
   /// The name and schema of a type that a journal has read.

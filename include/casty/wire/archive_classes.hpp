@@ -27,7 +27,7 @@ namespace casty::wire {
 /// overflow the stack of the reader.
 inline constexpr unsigned nesting_max = 128;
 
-class field_plan;  // the fields in which another program's schema of a type differs
+class field_plan;  // the fields and enumerators in which another program's type differs
 
 namespace detail {
 
@@ -37,6 +37,24 @@ namespace detail {
 // @throws  `casty::error` with schema_mismatch if the next variant holds an alternative that only
 //          the other schema has.
 void check_alternative(const field_plan& plan, byte_reader next, std::size_t known);
+
+// An enum whose enumerators may have other values in another program.
+template <class Type>
+concept numbered_enum = fixed_enum<Type> && !std::is_same_v<Type, std::byte>;
+
+// Identifies such an enum in a `field_plan`.
+template <class Type>
+inline constexpr std::uint64_t enum_key_of = 0;
+template <numbered_enum Enum>
+inline constexpr std::uint64_t enum_key_of<Enum> =
+    wire::fingerprint_of_text(meta::detail::pretty<Enum>());
+
+// These return the value that an enumerator has in this program, and in the other one of `plan`.
+// They throw `casty::error` with schema_mismatch if that program lacks the enumerator.
+[[nodiscard]] std::int64_t local_enumerator(const field_plan& plan, std::uint64_t key,
+                                            std::int64_t other);
+[[nodiscard]] std::int64_t other_enumerator(const field_plan& plan, std::uint64_t key,
+                                            std::int64_t local);
 
 [[noreturn]] void throw_too_deep();
 [[noreturn]] void throw_not_shareable();
@@ -103,6 +121,13 @@ class output_archive : public cereal::OutputArchive<output_archive> {
       prologue(*this, value);
       detail::write_with_version(*this, value);
       epilogue(*this, value);
+    } else if constexpr (detail::numbered_enum<plain>) {
+      plain written = value;
+      if (value_.plan != nullptr) [[unlikely]] {
+        written = static_cast<plain>(detail::other_enumerator(
+            *value_.plan, detail::enum_key_of<plain>, static_cast<std::int64_t>(value)));
+      }
+      OutputArchive::operator()(written);
     } else {
       OutputArchive::operator()(static_cast<Type&&>(value));
     }
@@ -200,6 +225,12 @@ class input_archive : public cereal::InputArchive<input_archive> {
       epilogue(*this, value);
     } else {
       InputArchive::operator()(static_cast<Type&&>(value));
+      if constexpr (detail::numbered_enum<plain>) {
+        if (value_.plan != nullptr) [[unlikely]] {
+          value = static_cast<plain>(detail::local_enumerator(
+              *value_.plan, detail::enum_key_of<plain>, static_cast<std::int64_t>(value)));
+        }
+      }
     }
     return *this;
   }
@@ -272,6 +303,8 @@ class input_archive : public cereal::InputArchive<input_archive> {
     }
     return static_cast<std::size_t>(size);
   }
+  // A map or set has dropped an element. Two keys in JSON can differ only in a default.
+  void check_repeated_key() const;
   // The capacity to reserve for the vector that follows, within a class's own functions.
   [[nodiscard]] std::size_t capacity_for_vector(std::size_t element_size);
 

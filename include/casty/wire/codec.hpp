@@ -10,12 +10,12 @@
 #include <type_traits>
 #include <utility>
 
-#include "casty/core/detail/warning.hpp"
 #include "casty/core/error.hpp"
 #include "casty/wire/archive.hpp"
 #include "casty/wire/bytes.hpp"
 #include "casty/wire/description.hpp"
 #include "casty/wire/detail/spelling.hpp"
+#include "casty/wire/detail/type_names.hpp"
 #include "casty/wire/detail/whole_value.hpp"
 #include "casty/wire/guesses.hpp"
 #include "casty/wire/maker.hpp"
@@ -25,7 +25,8 @@
 namespace casty::wire {
 
 /// Describes serialized bytes: the name, version and schema of their type at the time when they
-/// were written.
+/// were written. The schema of a stored value also has a mark, "#[...]", with short hashes of the
+/// names of its fields and enumerators.
 struct type_label {
   std::string_view name;
   std::uint32_t version = 1;
@@ -63,7 +64,7 @@ struct writer {
 template <class Type>
 void encode_with(byte_buffer& to, const Type& value, origin read_from) {
   if constexpr (is_guessed<Type>) {
-    casty::detail::warn<guess_warning<Type>>();
+    guess_error<Type>::see();
   }
   detail::encode_value(to, read_from, kind_of_value<Type>, &writer<Type>::write,
                        __builtin_addressof(value));
@@ -82,21 +83,29 @@ template <class Type>
   }
 }
 
+// The beginning of the mark in a label: see src/wire/label_marks.hpp.
+inline constexpr std::string_view mark_opening = "#[";
+
+// The labels under which this program stores a type. They have static storage duration.
+struct stored_labels {
+  stored_labels(const type_label& label, const type_names* compared);
+
+  const type_names* names;
+  type_label plain;   // without a mark
+  type_label titled;  // for readers that compare its name; only a type with a struct has a mark
+  type_label whole;   // for other readers; a type without a struct has the mark in its name
+};
+
 // Determines how stored bytes are read into a type of the same version.
 struct stored_plan {
   // @throws  `casty::error` with schema_mismatch if the bytes cannot be converted.
-  stored_plan(const type_label& stored, const type_label& local, bool* has_skipped);
+  stored_plan(const type_label& stored, const stored_labels& local, bool* has_skipped);
   ~stored_plan();
 
   missing_fields missing = missing_fields::refused;
   std::shared_ptr<const field_plan> fields;
 };
 
-// Null if the schemas differ in more than fields that can be skipped or defaulted, and times that
-// can be converted. Fields are skipped only if `has_skipped` is not null; it is then set to true.
-[[nodiscard]] std::shared_ptr<const field_plan> plan_for_stored(std::string_view local,
-                                                                std::string_view stored,
-                                                                bool* has_skipped);
 // True if `stored` has fields at the end of structs that `local` lacks, and is otherwise equal.
 [[nodiscard]] bool has_more_fields(std::string_view stored, std::string_view local);
 
@@ -118,11 +127,19 @@ template <class Type>
   if constexpr (detail::bears_a_name<Type>) {
     return wire::is_called<Type>(name);
   } else {
-    return name == detail::label_name_of<Type>;
+    return name == detail::label_name_of<Type> ||
+           (name.starts_with(detail::mark_opening) &&
+            name.substr(name.find(']') + 1) == detail::label_name_of<Type>);
   }
 }
 
 namespace detail {
+
+template <class Type>
+[[nodiscard]] const stored_labels& labels_of() {
+  static const stored_labels known(label_of<Type>, compared_names_of<Type>);
+  return known;
+}
 
 // Like `is_titled`, but also accepts the spelling of another compiler; see `accept_spelling`.
 template <class Type>
@@ -171,7 +188,7 @@ void encode_stored(byte_buffer& to, const Type& value) {
     decltype(explain(detail::flaw<Type>{}))::see();
   } else {
     if constexpr (!serializable<Type>) {
-      casty::detail::warn<cannot_be_read_back<decltype(explain(detail::flaw<Type>{}))>>();
+      cannot_be_read_back<decltype(explain(detail::flaw<Type>{}))>::see();
     }
     detail::encode_with(to, value, detail::origin::storage);
   }
@@ -206,8 +223,9 @@ template <serializable Type>
 }
 
 /// Like `decode`, for bytes that may be older than `Type`. Fields may be missing at the end of
-/// structs. Bytes of a lower version are converted by the upcasters in `casty::schema`. It reads
-/// all that `encode_stored` writes, so it is not meant for bytes of strangers.
+/// structs. Bytes of a lower version are converted by the upcasters in `casty::schema`. If the
+/// label is from a journal, enumerators are matched by their names, and a moved field is refused.
+/// It reads all that `encode_stored` writes, so it is not meant for bytes of strangers.
 ///
 /// @param has_skipped  If it is not null, the bytes may also have further fields at the end of
 ///                     structs, unless `is_exact<Type>`. Then it is set to true.
@@ -219,7 +237,8 @@ template <serializable Type>
   if constexpr (!sendable<Type>) {
     // `label_of` gives the error.
   } else if (stored.version == version_of<Type>) {
-    const detail::stored_plan plan(stored, label_of<Type>, is_exact<Type> ? nullptr : has_skipped);
+    const detail::stored_plan plan(stored, detail::labels_of<Type>(),
+                                   is_exact<Type> ? nullptr : has_skipped);
     return detail::decode_with<Type>(from, plan.missing, storage, plan.fields.get());
   } else if constexpr (upcasted<Type>) {
     using older = older_of<Type>;
@@ -232,7 +251,7 @@ template <serializable Type>
       return schema<Type>::upcast(wire::decode_stored<older>(stored, from, has_skipped));
     }
   } else if constexpr (detail::declares_upcast<Type>) {
-    casty::detail::warn<upcast_is_ignored<Type>>();
+    upcast_is_ignored<Type>::see();
   }
   detail::throw_unreadable(stored, label_of<Type>);
 }

@@ -111,7 +111,7 @@ void load_sorted(Archive& archive, Sorted& elements) {
     if constexpr (detail::may_be_tracked<Sorted>) {
       start = archive.tracker().now();
     }
-    [[maybe_unused]] const std::size_t size = elements.size();
+    const std::size_t size = elements.size();
     if constexpr (!requires { typename Sorted::mapped_type; }) {
       elements.insert(elements.end(), detail::maker<Element>::make(archive));
     } else if constexpr (detail::read_in_place<typename Sorted::key_type> &&
@@ -125,8 +125,11 @@ void load_sorted(Archive& archive, Sorted& elements) {
       elements.emplace_hint(elements.end(), std::move(key),
                             detail::maker<typename Sorted::mapped_type>::make(archive));
     }
+    const bool is_dropped = elements.size() == size;
+    if (is_dropped) [[unlikely]] {
+      archive.check_repeated_key();
+    }
     if constexpr (detail::may_be_tracked<Sorted>) {
-      const bool is_dropped = elements.size() == size;
       archive.tracker().expire(
           start, is_dropped ? detail::held_by::unique_pointer : detail::lost_by_move<Element>);
     }

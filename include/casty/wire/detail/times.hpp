@@ -60,9 +60,10 @@ inline constexpr time_form time_form_of =
 // schema_mismatch if the count does not fit.
 void write_time(byte_buffer& to, const field_plan& plan, time_form local, std::int64_t count);
 [[nodiscard]] std::int64_t read_time(byte_reader& from, const field_plan& plan, time_form local);
-// No schema shows the unit of a time point that a program's own function has written. This warns on
-// stderr if the count is a date of this century only in the unit of the other standard library.
-void check_unit_of_time(time_form local, std::int64_t count);
+// No schema shows the unit of a time point that a program's own function has written. This finds a
+// count that is a date of this century only in the unit of the other standard library. It throws
+// schema_mismatch if the writer had that library, and warns on stderr if the writer is unknown.
+void check_unit_of_time(const field_plan* plan, time_form local, std::int64_t count);
 
 template <class Archive, class Duration>
 void save_time(Archive& archive, Duration time) {
@@ -142,7 +143,8 @@ template <class Archive, class Clock, class Duration>
 void load(Archive& archive, std::chrono::time_point<Clock, Duration>& time) {
   time = std::chrono::time_point<Clock, Duration>(detail::load_time<Duration>(archive));
   if (archive.functions().is_running) {
-    detail::check_unit_of_time(detail::time_form_of<Duration>, time.time_since_epoch().count());
+    detail::check_unit_of_time(archive.value().plan, detail::time_form_of<Duration>,
+                               time.time_since_epoch().count());
   }
 }
 
