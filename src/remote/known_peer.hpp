@@ -11,6 +11,7 @@
 
 #include "casty/remote/detail/ref_resolver.hpp"
 #include "net/peer/identity.hpp"
+#include "remote/peer_names.hpp"
 #include "runtime/state/trace_context.hpp"
 
 namespace casty::remote {
@@ -76,6 +77,7 @@ struct known_peer {
   detail::trace_context next_trace = {};
   // The fingerprints of local messages that the peer has sent with other fields, and its own ones.
   std::map<std::uint64_t, std::uint64_t> sent_as = {};
+  peer_names names = {};
 };
 
 }  // namespace casty::remote

@@ -368,9 +368,9 @@ class node final : public detail::remote_node,
   // The local message that can read a schema of the current sender; null if there is none.
   [[nodiscard]] const planned_message* find_plan(std::uint64_t fingerprint,
                                                  const wire::protocol_descriptor& descriptor);
-  // False if no local message can read the schema.
   static void append_own_schema(wire::byte_buffer& to, const wire::message_descriptor& own);
   void read_own_schemas(const std::string& address, wire::byte_reader& reader);
+  // For a message with other fields or other names. False if no local message can read it.
   [[nodiscard]] bool deliver_with_plan(const detail::actor_handle& to, std::uint64_t fingerprint,
                                        const wire::protocol_descriptor& descriptor,
                                        byte_view bytes);

@@ -30,6 +30,10 @@ bool is_shard_call(const wire::protocol_descriptor& descriptor, unsigned positio
   return is_of_shard_actor(descriptor) && position == 2;
 }
 
+bool has_same_names(known_peer& sender, const wire::message_descriptor& ours) {
+  return ours.names == nullptr || sender.names.plan_for(ours.fingerprint, ours, nullptr) == nullptr;
+}
+
 byte_view rest_of(byte_view bytes, const wire::byte_reader& reader) {
   return bytes.subspan(reader.position());
 }
@@ -209,7 +213,8 @@ void node::on_tell(const net::node_identity& from, byte_view bytes, byte_view as
     return refuse_asks(from, asks, errc::schema_mismatch);
   }
   inbound_.set_receiver(number);
-  if (at != descriptor->count) [[likely]] {
+  if (at != descriptor->count && has_same_names(*inbound_.sender(), descriptor->messages[at]))
+      [[likely]] {
     descriptor->messages[at].deliver(to, at, rest_of(bytes, reader), inbound_, nullptr);
   } else if (!deliver_with_plan(to, fingerprint, *descriptor, rest_of(bytes, reader))) {
     refuse_message(from, number, fingerprint, *descriptor);
@@ -230,6 +235,7 @@ void node::on_peer_lost(const net::node_identity& from, wire::byte_reader& reade
     return;
   }
   end_incarnations(from.address, 0);
+  channel_to(from.address)->announce_again();
   if (!std::exchange(peers_.at(from.address).has_reported_loss, true)) {
     repeat_lookups(from.address);
     if (!net::is_client_address(from.address)) {

@@ -27,7 +27,9 @@ const wire::message_descriptor* descriptor_in(const wire::protocol_descriptor& d
   return found == messages.end() ? nullptr : &*found;
 }
 
-void report(actor_system& system, const schema_mismatch& found) {
+// @param moved_name  Empty unless only the names differ.
+void report(actor_system& system, schema_mismatch found, const std::string& moved_name) {
+  found.field = moved_name.empty() ? found.field : moved_name;
   system.log().warning(
       "a message type has another schema on another node, so its messages are lost",
       {{"type", found.type}, {"address", found.address}, {"reason", found.field}});
@@ -116,18 +118,29 @@ const planned_message* node::find_plan(std::uint64_t fingerprint,
 
 bool node::deliver_with_plan(const detail::actor_handle& to, std::uint64_t fingerprint,
                              const wire::protocol_descriptor& descriptor, byte_view bytes) {
-  const planned_message* const found = find_plan(fingerprint, descriptor);
+  const planned_message same_fields{position_in(descriptor, fingerprint)};
+  const planned_message* const found =
+      same_fields.position != descriptor.count ? &same_fields : find_plan(fingerprint, descriptor);
   if (found == nullptr) {
     return false;
   }
   const wire::message_descriptor& ours = descriptor.messages[found->position];
   known_peer& sender = *inbound_.sender();
+  const auto& with_names = sender.names.plan_for(fingerprint, ours, found->plan.get());
+  if (sender.names.bytes() > limits_.schema_bytes) {
+    throw_too_many_schemas();
+  }
+  if (with_names != nullptr && !with_names->names().refusal().empty()) {
+    return false;
+  }
+  const std::shared_ptr<const wire::field_plan>& plan =
+      with_names != nullptr ? with_names : found->plan;
   const bool is_first = sender.sent_as.insert_or_assign(ours.fingerprint, fingerprint).second;
-  if (is_first && !found->plan->unknown_field().empty()) {
+  if (is_first && !plan->unknown_field().empty()) {
     system_.log().info("a message type has more fields on another node, which this node ignores",
                        {{"type", ours.name},
                         {"address", sender.identity.address},
-                        {"field", found->plan->unknown_field()}});
+                        {"field", plan->unknown_field()}});
     // A ref that has come in a message needs no lookup. No lookup has the number 0.
     wire::byte_buffer notice;
     write_opcode(notice, opcode::resolved);
@@ -137,8 +150,8 @@ bool node::deliver_with_plan(const detail::actor_handle& to, std::uint64_t finge
     append_own_schema(notice, ours);
     put(sender.identity.address, notice);
   }
-  inbound_.set_plan(&found->plan);
-  ours.deliver(to, found->position, bytes, inbound_, found->plan.get());
+  inbound_.set_plan(&plan);
+  ours.deliver(to, found->position, bytes, inbound_, plan.get());
   return true;
 }
 
@@ -206,13 +219,19 @@ void node::refuse_message(const net::node_identity& from, std::uint64_t actor,
     write_text(bytes, is_first ? text : std::string_view());  // only the first refusal is logged
   }
   // Without an actor, the refusal applies to the whole node, which has another version of the type.
-  if (ours == nullptr || is_exported(fingerprint)) {
+  const std::string moved_name = sender.names.refusal_of(fingerprint);
+  if (ours == nullptr || !moved_name.empty() || is_exported(fingerprint)) {
     bytes.append_varint(actor);
+  }
+  if (!moved_name.empty()) {
+    write_text(bytes, moved_name);
   }
   put(from.address, bytes);
   if (is_first && ++sender.host->refused_schemas <= reports_max) {
-    report(system_, schema_mismatch::of(from.address, theirs->second.name, std::string(local),
-                                        theirs->second.description));
+    report(system_,
+           schema_mismatch::of(from.address, theirs->second.name, std::string(local),
+                               theirs->second.description),
+           moved_name);
   }
 }
 
@@ -228,7 +247,11 @@ void node::on_schema(const net::node_identity& from, wire::byte_reader& reader) 
   // A refusal repeats the texts, so long ones would make it expensive. A cut schema has no plan.
   name.resize(std::min(name.size(), schema_name_bytes_max));
   description.resize(std::min(description.size(), schema_text_bytes_max));
-  if (!peer.host->add_schema(fingerprint, {name, description}, limits_.schema_bytes)) {
+  if (reader.left() != 0) {
+    peer.names.add(fingerprint, read_text(reader).substr(0, schema_text_bytes_max));
+  }
+  if (!peer.host->add_schema(fingerprint, {name, description}, limits_.schema_bytes) ||
+      peer.names.bytes() > limits_.schema_bytes) {
     throw_too_many_schemas();
   }
 }
@@ -243,8 +266,12 @@ void node::on_schema_refused(const net::node_identity& from, wire::byte_reader& 
   const std::string theirs = read_text(reader).substr(0, schema_text_bytes_max);
   const std::uint64_t actor =
       reader.left() == 0 ? outbound_queue::all_actors : reader.read_varint();
+  const std::string moved_name =
+      reader.left() == 0
+          ? ""
+          : "that node reports: " + read_text(reader).substr(0, schema_name_bytes_max);
   if (channel_to(from.address)->refuse_schema(fingerprint, actor)) {
-    report(system_, schema_mismatch::of(from.address, name, ours, theirs));
+    report(system_, schema_mismatch::of(from.address, name, ours, theirs), moved_name);
   }
 }
 

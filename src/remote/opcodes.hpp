@@ -30,8 +30,10 @@ enum class opcode : std::uint8_t {
   lookup = 6,           ///< ask of the sender, path, protocol, fingerprints of its messages
   resolved = 7,         ///< run, ask, actor of the sender; name and text of differing schemas
   unresolved = 8,       ///< run, ask, errc
-  schema = 9,           ///< fingerprint, name, description: before the first message of the type
-  schema_refused = 10,  ///< run, fingerprint, name, both descriptions, optionally an actor
+  schema = 9,           ///< fingerprint, name, description, and since release 0.8 the signature of
+                        ///< its names: before the first message of the type
+  schema_refused = 10,  ///< run, fingerprint, name, both descriptions, optionally an actor, and
+                        ///< then optionally the name that has moved
   peer_lost = 11,       ///< run, last session of the receiver: the sender has lost the receiver
   goodbye = 12,         ///< run: the sender has terminated, and its refs are invalid
   dropped = 13,         ///< run, then for each message that a full mailbox has dropped: actor of

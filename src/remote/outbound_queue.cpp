@@ -155,32 +155,39 @@ bool outbound_queue::is_congested(std::function<void()> retry) {
 bool outbound_queue::announce_schema(const wire::message_descriptor& descriptor,
                                      std::uint64_t actor) {
   const std::lock_guard lock(mutex_);
-  const auto [known, is_first] = refusing_actors_.try_emplace(descriptor.fingerprint);
-  if (!is_first) {
-    return !known->second.contains(actor) && !known->second.contains(all_actors);
+  announced_schema& known = announced_[descriptor.fingerprint];
+  if (std::ranges::find(known.names, descriptor.names) == known.names.end()) {
+    known.names.push_back(descriptor.names);
+    wire::byte_buffer schema;
+    write_opcode(schema, opcode::schema);
+    schema.append_number(descriptor.fingerprint);
+    write_text(schema, descriptor.name);
+    write_text(schema, descriptor.description);
+    write_text(schema, wire::signature_of(descriptor.description, descriptor.names));
+    (void)append(schema.view());
   }
-  wire::byte_buffer schema;
-  write_opcode(schema, opcode::schema);
-  schema.append_number(descriptor.fingerprint);
-  write_text(schema, descriptor.name);
-  write_text(schema, descriptor.description);
-  (void)append(schema.view());
-  return true;
+  return !known.refusing_actors.contains(actor) && !known.refusing_actors.contains(all_actors);
+}
+
+void outbound_queue::announce_again() {
+  const std::lock_guard lock(mutex_);
+  announced_.clear();
+  epoch_.fetch_add(1, std::memory_order_release);
 }
 
 bool outbound_queue::refuse_schema(std::uint64_t fingerprint, std::uint64_t actor) {
   const std::lock_guard lock(mutex_);
-  const auto known = refusing_actors_.find(fingerprint);
-  if (known == refusing_actors_.end() || !known->second.insert(actor).second) {
+  const auto known = announced_.find(fingerprint);
+  if (known == announced_.end() || !known->second.refusing_actors.insert(actor).second) {
     return false;
   }
-  if (constexpr std::size_t actors_max = 1000; known->second.size() > actors_max) {
-    const auto first = known->second.begin();
-    known->second.erase(*first == actor ? std::next(first)
-                                        : first);  // that actor will refuse again
+  std::set<std::uint64_t>& refusing = known->second.refusing_actors;
+  if (constexpr std::size_t actors_max = 1000; refusing.size() > actors_max) {
+    const auto first = refusing.begin();
+    refusing.erase(*first == actor ? std::next(first) : first);  // that actor will refuse again
   }
   epoch_.fetch_add(1, std::memory_order_release);
-  return known->second.size() == 1;
+  return refusing.size() == 1;
 }
 
 void outbound_queue::note_own_schema(const std::string& name, const std::string& description) {
@@ -375,7 +382,7 @@ outbound_queue::losses outbound_queue::forget(const net::lost_messages& unacknow
     is_connected_ = incarnation != 0;
     ++losses_;
     incarnation_ = incarnation;
-    refusing_actors_.clear();
+    announced_.clear();
     own_schemas_.clear();
     has_own_schemas_ = false;
     lossy_plans_.clear();

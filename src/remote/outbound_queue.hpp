@@ -73,10 +73,12 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   void when_writable(reply_to<bool> waiter);
   /// See `node_link::is_congested`.
   [[nodiscard]] bool is_congested(std::function<void()> retry);
-  /// Sends the schema of a message type once, before its first message. Returns false if the actor
-  /// has refused the schema.
+  /// Sends the schema and the names of a message type once, before its first message. Returns false
+  /// if the actor has refused the schema.
   [[nodiscard]] bool announce_schema(const wire::message_descriptor& descriptor,
                                      std::uint64_t actor);
+  /// The node has lost this one, and with it the announced schemas.
+  void announce_again();
   /// Changes when the result of `announce_schema` may have changed.
   [[nodiscard]] std::uint64_t epoch() const noexcept {
     return epoch_.load(std::memory_order_acquire);
@@ -131,6 +133,12 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
     std::vector<std::function<void()>> congested;
   };
 
+  struct announced_schema {
+    std::set<std::uint64_t> refusing_actors;
+    // Types without a name of their own, such as enums, share their schema.
+    std::vector<const wire::detail::type_names*> names;
+  };
+
   void check_size(byte_view message) const;
   void count_shared(std::size_t waiting);
   void report_shared_overflow();
@@ -152,7 +160,7 @@ class outbound_queue : public std::enable_shared_from_this<outbound_queue> {
   std::uint64_t losses_ = 0;
   std::uint64_t incarnation_ = 0;  // the incarnation after the last loss
   waiter_lists waiters_;
-  std::map<std::uint64_t, std::set<std::uint64_t>> refusing_actors_;  // of each announced schema
+  std::map<std::uint64_t, announced_schema> announced_;        // by fingerprint
   std::set<std::pair<std::string, std::string>> own_schemas_;  // of the node: name and description
   std::atomic<bool> has_own_schemas_ = false;
   std::map<std::uint64_t, std::shared_ptr<const wire::field_plan>> lossy_plans_;  // by fingerprint

@@ -34,7 +34,8 @@ namespace detail {
 
 namespace {
 
-// The capacity of a proxy's mailbox. More messages wait in the queue of its node.
+// The capacity of a proxy's mailbox for `send` and `try_tell`. More messages wait in the queue of
+// its node.
 constexpr std::uint32_t proxy_capacity = 65'536;
 
 }  // namespace

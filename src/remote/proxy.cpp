@@ -9,6 +9,7 @@
 #include "casty/remote/detail/protocol_descriptor.hpp"
 #include "remote/dropped_fields.hpp"
 #include "remote/twins.hpp"
+#include "runtime/messaging/permit_counters.hpp"
 
 namespace casty::wire::detail {
 
@@ -28,6 +29,15 @@ struct proxy_state {
 };
 // The slot of a proxy's behavior holds an owning pointer to its state.
 using proxy_slot = casty::detail::closure_storage<proxy_state*>;
+
+// A `tell` cannot wait, so more of them may be in the mailbox than its capacity. Their size is
+// known only when they are encoded, so the message that has found the queue full stands for all.
+void limit_waiting_tells(const casty::detail::actor_handle& proxy, std::size_t message_bytes) {
+  constexpr std::size_t waiting_bytes_max = std::size_t{256} << 20U;
+  casty::detail::set_tell_capacity(
+      proxy,
+      static_cast<std::uint32_t>(waiting_bytes_max / (casty::detail::block_unit + message_bytes)));
+}
 
 // A message that waits because the queue is full. If the proxy stops meanwhile, the asks in the
 // message fail.
@@ -99,6 +109,7 @@ step send(cell* self, const proxy_state& proxy, envelope* message) {
   if (result != send_result::would_block) {
     return result == send_result::accepted ? step::same : step::unhandled;
   }
+  limit_waiting_tells(casty::detail::handle_of(self), bytes.size());
   task<step> waiting = send_when_writable(self, proxy, bytes);
   if (waiting.done()) {
     return waiting.take();
@@ -130,11 +141,13 @@ casty::detail::actor_handle spawn_proxy_with(const protocol_descriptor& protocol
     return casty::detail::behavior_access::make<any_message, proxy_state*>(operations,
                                                                            new proxy_state(state));
   };
-  return casty::detail::spawn_internal(
+  const casty::detail::actor_handle proxy = casty::detail::spawn_internal(
       refs.system(),
       behaviors::supervise(behaviors::setup<any_message>(std::move(start)),
                            one_for_one_strategy{.decider = decider(&always_resume)}),
       path, proxy_options());
+  limit_waiting_tells(proxy, 0);
+  return proxy;
 }
 
 }  // namespace casty::wire::detail

@@ -111,18 +111,13 @@ casty::behavior<Note> topic(const std::vector<actor_ref<Note>>& subscribers) {
 }
 
 TEST_CASE("remote/node: a paused node does not stop a topic with a subscriber there") {
-  constexpr std::uint64_t burst = 100'000;  // more than may wait for an actor of another node
+  constexpr std::uint64_t burst = 100'000;  // more than the capacity of a proxy
   cluster_world world(1);
   std::uint64_t remote_count = 0;
   std::uint64_t local_count = 0;
   world[1].spawn(counter(remote_count), "remote");
   const auto remote = world[0].lookup<Note>("/user/remote", address_of(1)).wait().value();
   const auto source = world[0].spawn(topic({remote, world[0].spawn(counter(local_count))}));
-  std::uint64_t lost = 0;
-  world[0].event_stream().subscribe([&](const casty::dead_letter& event) {
-    CHECK(event.reason == casty::dead_letter_reason::overflow);
-    lost += event.target.path().view() == "node1:1/user/remote" ? 1 : 0;
-  });
 
   world.cluster[1].pause();
   source.tell(Note{burst});
@@ -131,8 +126,7 @@ TEST_CASE("remote/node: a paused node does not stop a topic with a subscriber th
   world.cluster[1].resume();
   world.cluster.run_for(duration::seconds(1));
 
-  CHECK(lost > 0);
-  CHECK(remote_count + lost == burst + 1);
+  CHECK(remote_count == burst + 1);
 }
 
 }  // namespace

@@ -130,8 +130,8 @@ bool acquire_missing_permit(envelope* message) noexcept {
       counter_at(number).is_own.load(std::memory_order_relaxed)) {
     return true;
   }
-  const permit_state state =
-      reserve({message->actor, message->generation, 0}, message->kind == envelope_kind::urgent);
+  const permit_state state = reserve_for_tell({message->actor, message->generation, 0},
+                                              message->kind == envelope_kind::urgent);
   if (state == permit_state::reserved) {
     message->flags |= envelope::has_permit;
   }
@@ -260,7 +260,7 @@ static bool acquire_in_class(worker& worker, cell* actor, envelope* message,
   }
   if (bound.overflow == overflow::backpressure) {
     if ((message->flags & envelope::has_permit) == 0 &&
-        reserve(handle_of(actor), IsUrgent) != permit_state::reserved) {
+        reserve_for_tell(handle_of(actor), IsUrgent) != permit_state::reserved) {
       log_overflow(worker.system, handle_of(actor));
       return false;
     }
@@ -352,8 +352,9 @@ void prepare_message(const actor_handle& to, envelope* open) {
   open->tag = translate(to.table, open->tag);
   if ((to.table & may_be_full) != 0) {
     const bool is_urgent = open->kind == envelope_kind::urgent;
-    open->flags = try_acquire_permit(to, is_urgent) ? envelope::has_permit : envelope::found_full;
-    if (open->flags == envelope::found_full && throws_when_full(to)) {
+    const bool is_full = reserve_for_tell(to, is_urgent) == permit_state::full;
+    open->flags = is_full ? envelope::found_full : envelope::has_permit;
+    if (is_full && throws_when_full(to)) {
       free_envelope(open);
       throw error(errc::mailbox_full, path_text_of(to));
     }

@@ -1,5 +1,6 @@
 #include "runtime/messaging/permit_counters.hpp"
 
+#include <algorithm>
 #include <mutex>
 #include <new>
 #include <vector>
@@ -49,12 +50,22 @@ std::uint32_t take_counter(std::uint32_t capacity, bool throws, bool is_own) {
   }
   permit_counter& word = counter_at(number);
   word.capacity.store(capacity, std::memory_order_relaxed);
+  word.tell_capacity.store(capacity, std::memory_order_relaxed);
   word.throws.store(throws, std::memory_order_relaxed);
   word.is_own.store(is_own, std::memory_order_relaxed);
   word.logs_again_at.store(0, std::memory_order_relaxed);
   table.last_ticket += table.last_ticket == UINT32_MAX ? 2 : 1;
   word.reset(table.last_ticket);
   return number;
+}
+
+void set_tell_capacity(const actor_handle& actor, std::uint32_t count) noexcept {
+  if (const std::uint32_t number = counter_number_of(actor.actor);
+      number != 0 && has_counter(actor, number)) {
+    permit_counter& word = counter_at(number);
+    word.tell_capacity.store(std::max(count, word.capacity.load(std::memory_order_relaxed)),
+                             std::memory_order_relaxed);
+  }
 }
 
 void give_back_counter(std::uint32_t number) noexcept {

@@ -32,9 +32,10 @@ struct permit_counter {
   std::atomic<std::uint64_t> state{0};
   std::atomic<std::uint64_t> urgent_state{0};
   std::atomic<std::uint32_t> capacity{0};
-  std::atomic<bool> throws{false};             // `overflow::throw_error`
-  std::atomic<bool> is_own{false};             // see `bind_mailbox`
-  std::atomic<std::int64_t> logs_again_at{0};  // overflows after this time are logged again
+  std::atomic<std::uint32_t> tell_capacity{0};  // higher for a proxy: see `set_tell_capacity`
+  std::atomic<bool> throws{false};              // `overflow::throw_error`
+  std::atomic<bool> is_own{false};              // see `bind_mailbox`
+  std::atomic<std::int64_t> logs_again_at{0};   // overflows after this time are logged again
 };
 
 inline constexpr unsigned counter_bits = 12;
@@ -69,7 +70,10 @@ constexpr std::uint32_t count_in(std::uint64_t state) noexcept {
   return static_cast<std::uint32_t>(state);
 }
 
-inline permit_state reserve(const actor_handle& to, bool is_urgent) noexcept {
+using counter_limit = std::atomic<std::uint32_t> permit_counter::*;
+
+inline permit_state reserve(const actor_handle& to, bool is_urgent,
+                            counter_limit limit = &permit_counter::capacity) noexcept {
   const std::uint32_t number = counter_number_of(to.actor);
   if (number == 0) {
     return permit_state::gone;
@@ -81,13 +85,21 @@ inline permit_state reserve(const actor_handle& to, bool is_urgent) noexcept {
     if (seen >> 32 == 0 || !has_counter(to, number)) {
       return permit_state::gone;
     }
-    if (count_in(seen) >= word.capacity.load(std::memory_order_relaxed)) {
+    if (count_in(seen) >= (word.*limit).load(std::memory_order_relaxed)) {
       return permit_state::full;
     }
   } while (!state.compare_exchange_weak(seen, seen + 1, std::memory_order_acq_rel,
                                         std::memory_order_acquire));
   return permit_state::reserved;
 }
+
+// For a sender that can neither wait nor keep its message.
+inline permit_state reserve_for_tell(const actor_handle& to, bool is_urgent) noexcept {
+  return reserve(to, is_urgent, &permit_counter::tell_capacity);
+}
+
+// Lets a `tell` to a mailbox with backpressure exceed the capacity that other sends obey.
+void set_tell_capacity(const actor_handle& actor, std::uint32_t count) noexcept;
 
 [[nodiscard]] inline bool throws_when_full(const actor_handle& actor) noexcept {
   const std::uint32_t number = counter_number_of(actor.actor);

@@ -106,7 +106,7 @@ void save(output_archive& archive, const reply_to<Reply>& to) {
 template <sendable Type>
 void write_message(message_writer& to, const Type& value) {
   if constexpr (detail::is_guessed<Type>) {
-    casty::detail::warn<detail::guess_warning<Type>>();
+    detail::guess_error<Type>::see();
   }
   detail::end_message_with(to, detail::kind_of_value<Type>, &detail::writer<Type>::write,
                            __builtin_addressof(value));

@@ -91,7 +91,8 @@ inline constexpr message_descriptor message_descriptor_of{label_name_of<Message>
                                                           &message_transfer<Message>::write,
                                                           is_exact<Message>,
                                                           spelling_of<Message>,
-                                                          &message_transfer<Message>::rewrite};
+                                                          &message_transfer<Message>::rewrite,
+                                                          compared_names_of<Message>};
 
 // A proxy is a local actor that forwards its messages to an actor on another node. It has the same
 // handler for all messages.

@@ -22,6 +22,10 @@ class ref_resolver;
 class ref_codec;
 struct protocol_descriptor;
 
+namespace detail {
+struct type_names;
+}  // namespace detail
+
 /// A local ask that waits for a serialized reply. Destroying it fails the ask.
 class pending_reply {
  public:
@@ -154,6 +158,8 @@ struct message_descriptor {
   detail::spelling spelled = {};
   /// Decodes a message whose missing fields get their defaults, and writes it again.
   void (*rewrite)(message_writer& to, byte_view bytes, ref_resolver& refs) = nullptr;
+  /// Null if the message has no names that nodes compare.
+  const detail::type_names* names = nullptr;
 };
 
 /// The result of sending a message to another node.
