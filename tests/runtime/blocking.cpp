@@ -266,17 +266,15 @@ TEST_CASE("runtime/blocking: a spawn throws if its thread cannot start, and can 
 }
 
 #ifndef CASTY_SANITIZED  // a sanitizer needs much memory for each thread
-TEST_CASE("runtime/blocking: the log warns once when the limit of dedicated threads is reached") {
-  std::atomic<int> warnings = 0;
-  casty::actor_system system({.workers = 1, .log_to = [&](const casty::log_line& line) {
-                                warnings += line.text.starts_with("all dedicated threads");
-                              }});
+TEST_CASE("runtime/blocking: a spawn throws at the limit of dedicated threads") {
+  casty::actor_system system(one_worker());
+  const auto spawn_many = [&system] {
+    for (int each = 0; each < 1030; ++each) {
+      system.spawn(blocker(), {}, on_own_thread);
+    }
+  };
 
-  for (int each = 0; each < 1030; ++each) {
-    system.spawn(blocker(), {}, on_own_thread);
-  }
-
-  CHECK(warnings == 1);
+  CHECK_THROWS_WITH_AS(spawn_many(), doctest::Contains("all dedicated threads"), casty::error);
 }
 #endif
 

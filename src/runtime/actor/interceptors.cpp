@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "casty/core/error.hpp"
-#include "runtime/actor/lost_work.hpp"
+#include "runtime/actor/kept_work.hpp"
 #include "runtime/actor/states.hpp"
 #include "runtime/actor/timers.hpp"
 #include "runtime/messaging/bounded_mailbox.hpp"
@@ -49,6 +49,21 @@ void run_hook(cell* self, const interceptor& interceptor, hook_moment moment,
   }
 }
 
+// An exception must not keep the next behavior from beginning.
+void run_post_stop_early(cell* self, interceptor& ended) noexcept {
+  const interceptor_operations* operations = interceptor_of(ended.behavior);
+  if (operations->hook == nullptr || !std::exchange(ended.started, false)) {
+    return;
+  }
+  try {
+    operations->hook(self, ended.behavior.slot(), hook_moment::post_stop, nullptr);
+  } catch (...) {
+    worker::current()->system.log.write_exception("the post_stop of replaced hooks failed",
+                                                  std::current_exception(),
+                                                  any_ref(handle_of(self)).path());
+  }
+}
+
 bool is_inside_base(const rare_data& rare, const interceptor* searched) noexcept {
   for (const interceptor* each = rare.interceptors; each != rare.base; each = each->outer) {
     if (each == searched) {
@@ -87,13 +102,17 @@ interceptor_kind kind_of_interceptor(const interceptor& layer) noexcept {
 // A state is the group of interceptors that one handler has returned. An interceptor is replaced
 // if a later state has one of its kind. Inner interceptors of the same state may refer to its
 // captures, so it is destroyed only after them. At most one state remains for each kind.
-void remove_replaced_interceptors(rare_data& rare) noexcept {
+void remove_replaced_interceptors(cell* self) noexcept {
+  rare_data& rare = *self->rare;
   unsigned later_kinds = 0;
   unsigned state_kinds = 0;  // that are in effect in the current state, so far
   for (interceptor** link = &rare.interceptors; *link != rare.base;) {
     interceptor* const each = *link;
     const unsigned kind = kind_of_interceptor(*each);
     each->is_replaced = each->is_replaced || ((later_kinds & kind) != 0 && !each->has_scope);
+    if (each->is_replaced) {
+      run_post_stop_early(self, *each);
+    }
     state_kinds |= each->is_replaced ? 0 : kind;
     const bool is_needed = state_kinds != 0 || each->has_scope;
     if (each->begins_state) {
@@ -115,27 +134,30 @@ void mark_state(rare_data& rare, const interceptor* previous) noexcept {
   }
 }
 
-void complete_state(rare_data& rare, const interceptor* previous) noexcept {
-  mark_state(rare, previous);
-  remove_replaced_interceptors(rare);
+void complete_state(cell* self, const interceptor* previous) noexcept {
+  mark_state(*self->rare, previous);
+  remove_replaced_interceptors(self);
 }
 
 // Replaces `next`, which is an interceptor, by its inner behavior.
-void enter_layer(cell* self, behavior_base& next, bool runs_pre_start,
-                 const work_baseline& baseline) {
+void enter_layer(cell* self, behavior_base& next, bool runs_pre_start, work_baseline& baseline) {
   const interceptor_operations* operations = interceptor_of(next);
   rare_data& rare = rare_data_of(self);
   auto* made = new interceptor(rare.interceptors, std::move(next));
   rare.interceptors = made;
   const supervision* const strategy = strategy_of(*made);
-  if (strategy != nullptr && !is_work_kept(self)) {
-    baseline.note_new_work(self, *made);
+  const bool is_setup = strategy == nullptr && operations->hook == nullptr;
+  if (!is_setup && !is_work_kept(self)) {
+    baseline.keep_new_work(self, *made);
   }
   note_entered_layer(self, *made);
   if (runs_pre_start) {
     run_hook(self, *made, hook_moment::pre_start, nullptr);
   }
   made->started = true;
+  if (!is_setup) {  // the work of `pre_start` ends with a restart, and `post_restart` replaces it
+    baseline = work_baseline(self);
+  }
   if (strategy != nullptr && strategy->all_for_one && self->parent != nullptr &&
       load(self->parent->owner) == current_inbox) {
     rare_data_of(self->parent).has_group = true;
@@ -164,7 +186,7 @@ void enter_handlers(cell* self, behavior_base& next) {
   if (old_states != nullptr && !leave_states(self, count_enclosing(*old_states), previous)) {
     return false;
   }
-  const work_baseline baseline(self);
+  work_baseline baseline(self);
   for (bool is_first_state = true; interceptor_of(next) != nullptr;) {
     if (interceptor_of(next)->is_state && std::exchange(is_first_state, false)) {
       if (old_states != nullptr && !leave_states(self, count_permanent(*old_states), previous)) {
@@ -189,10 +211,10 @@ void install_inside(cell* self, behavior_base& next, const interceptor* previous
   } catch (...) {
     // The behavior may refer to an interceptor that is removed.
     destroy_behavior(self);
-    complete_state(rare, previous);
+    complete_state(self, previous);
     throw;
   }
-  complete_state(rare, previous);
+  complete_state(self, previous);
 }
 
 // Its task is a pointer to the actor, which is null once the installation has continued.
@@ -262,7 +284,7 @@ void move_in(cell* actor, behavior_base& first) noexcept {
 }
 
 void enter(cell* self, behavior_base next, std::size_t started) {
-  const work_baseline baseline(self);
+  work_baseline baseline(self);
   for (std::size_t depth = 0; interceptor_of(next) != nullptr; ++depth) {
     enter_layer(self, next, depth >= started, baseline);
   }
@@ -295,6 +317,11 @@ std::size_t leave_to(cell* self, interceptor* from) noexcept {
   // After the first start has succeeded, a restart runs no `pre_start` hooks. Before that, it runs
   // only those that have not run yet.
   const std::size_t started = rare.begun ? SIZE_MAX : started_inside(rare, from);
+  // The layers of later behaviors do not return, unlike those with which the actor was spawned.
+  for (interceptor* each = rare.interceptors; !rare.base_open && each != from && each != rare.base;
+       each = each->outer) {
+    run_post_stop_early(self, *each);
+  }
   if (rare.base_open || !is_inside_base(rare, from)) {
     rare.base = from;
     rare.base_open = true;
@@ -315,7 +342,7 @@ void enter_again(cell* self, interceptor* from, std::size_t started) {
     rare.base = rare.interceptors;
     rare.base_open = false;
   }
-  remove_replaced_interceptors(rare);  // a setup may have returned other interceptors this time
+  remove_replaced_interceptors(self);  // a setup may have returned other interceptors this time
 }
 
 void run_hooks(cell* self, hook_moment moment, const std::exception_ptr& failure) {

@@ -21,8 +21,9 @@ void move_in(cell* actor, behavior_base& first) noexcept;
 // throws, those that were entered before it remain.
 void enter(cell* self, behavior_base next, std::size_t started);
 // Installs the next behavior that a handler has returned. Its interceptors go inside the existing
-// ones, and replace the interceptors of the same kind that handlers have returned earlier. If the
-// children of a state have to stop first, the behavior waits in `actor_states::next`.
+// ones, and replace the interceptors of the same kind that handlers have returned earlier. Replaced
+// hooks run `post_stop`. If the children of a state have to stop first, the behavior waits in
+// `actor_states::next`.
 void install(cell* self, behavior_base next);
 // Called after the handler that has left such a behavior. The actor waits for these children like a
 // suspended handler, and then continues the installation.

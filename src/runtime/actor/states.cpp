@@ -204,6 +204,12 @@ ending_work work_inside(const cell* actor, const interceptor* from) {
       const state_scope& each = states->scopes[at];
       ending.kept.push_back({each.first, std::min(each.first_supervised, ending.first_of_states)});
     }
+    for (const interceptor* each = from; each != nullptr; each = each->outer) {
+      if (const work_stamp kept = each->history == nullptr ? 0 : each->history->kept_stamp;
+          kept != 0 && kept < ending.first_of_states) {
+        ending.kept.push_back({kept, kept + 1});
+      }
+    }
   }
   return ending;
 }

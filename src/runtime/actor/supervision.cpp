@@ -5,7 +5,6 @@
 #include "casty/runtime/detail/stash.hpp"
 #include "runtime/actor/death_watch.hpp"
 #include "runtime/actor/interceptors.hpp"
-#include "runtime/actor/lost_work.hpp"
 #include "runtime/actor/spans.hpp"
 #include "runtime/actor/states.hpp"
 #include "runtime/actor/timers.hpp"
@@ -178,7 +177,7 @@ void log_resume(system_services& system, cell* actor, const interceptor& strateg
   }
 }
 
-// A restart would not bring back the failed child of a state outside of the strategy.
+// A restart would not bring back the failed child of a state or setup outside of the strategy.
 [[nodiscard]] bool is_child_outside(const cell* actor, const interceptor& strategy,
                                     work_stamp child) noexcept {
   return child != 0 && !work_inside(actor, &strategy).includes(child);
@@ -503,7 +502,6 @@ void worker::begin_restart(cell* actor) noexcept {
     const ending_work ending = work_inside(actor, rare.restart->from);
     std::erase_if(*rare.escalated, [&](const auto& each) { return ending.includes(each.stamp); });
   }
-  find_lost_work(actor, *rare.restart);
   drop_waiting(actor, dead_letter_reason::restarted);
   end_incarnation(actor);
   if (rare.states == nullptr) {
@@ -579,14 +577,12 @@ void worker::begin_incarnation(cell* actor) {
   if (!std::exchange(rare.begun, true)) {
     announce_start(actor);
   }
-  const std::uint32_t children_of_setups = rare.children;
   run_hooks(actor, hook_moment::post_restart, rare.restart->failure);
   const std::unique_ptr<restart_plan> plan = std::move(rare.restart);
   if (!system.events.empty()) {
     const actor_restarted event{any_ref(handle_of(actor)), plan->failure};
     publish(&system, type_key_of<actor_restarted>, &event);
   }
-  report_lost_work(actor, *plan, rare.children - children_of_setups);
   if (rare.escalated != nullptr && !rare.escalated->empty()) {
     actor->flags |= child_failed;
   }

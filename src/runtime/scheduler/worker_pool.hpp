@@ -56,9 +56,9 @@ struct worker_pool : system_services, worker_loop {
     return before_shutdown([&] { return on_free_thread(use); });
   }
   /// Call it when a blocking actor has got no thread. If the reason is the scheduler's limit, it
-  /// logs one warning, or throws `casty::error` with unavailable. It does nothing if the scheduler
-  /// has no dedicated threads at all, as in the test kit.
-  void check_thread_limit(bool may_share_workers);
+  /// throws `casty::error` with unavailable. It does nothing if the scheduler has no dedicated
+  /// threads at all, as in the test kit.
+  void check_thread_limit() const;
   void release_thread(worker& dedicated_worker) noexcept override;
   /// The caller holds `dedicated_mutex`.
   [[nodiscard]] worker* add_dedicated_worker(worker_use use);
@@ -123,7 +123,6 @@ struct worker_pool : system_services, worker_loop {
   std::atomic<std::uint32_t> next_worker_number_{0};
   std::atomic<std::uint32_t> ended_{0};  // workers whose threads have ended
   std::atomic<bool> has_reached_thread_limit_{false};
-  std::atomic<bool> has_logged_thread_limit_{false};
 };
 
 /// Every system has a pool: `engine` derives from it.

@@ -54,8 +54,6 @@ struct own_options {
   /// Only for a child. Replaces `dispatcher`.
   thread_pool* pool = nullptr;
   own_home home = own_home::any;
-  /// Only for a blocking actor: see `worker_pool::check_thread_limit`.
-  bool may_share_workers = true;
 };
 
 /// Like `spawn_top`.

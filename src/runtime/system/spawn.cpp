@@ -167,8 +167,7 @@ bool spawn_migrated(system_services& system, worker& home, const spawn_request& 
           pool_of(parent_worker.system).workers.size() >= many_workers);
 }
 
-actor_handle spawn_settled(worker& parent_worker, const spawn_request& request,
-                           bool may_share_workers = true) {
+actor_handle spawn_settled(worker& parent_worker, const spawn_request& request) {
   cell* parent = request.parent;
   if (wants_dedicated_thread(request.options) && !is_stopping_children(parent)) {
     worker_pool& pool = pool_of(parent_worker.system);
@@ -182,7 +181,7 @@ actor_handle spawn_settled(worker& parent_worker, const spawn_request& request,
         })) {
       return made;
     }
-    pool.check_thread_limit(may_share_workers);
+    pool.check_thread_limit();
   }
   if (leaves_routing_thread(parent_worker, request.home)) {
     worker_pool& pool = pool_of(parent_worker.system);
@@ -263,7 +262,7 @@ actor_handle spawn_with_local_worker(worker& parent_worker, const spawn_request&
     pool.locals->note_split_family();
     return made;
   }
-  return spawn_settled(parent_worker, request, /*may_share_workers=*/false);
+  return spawn_settled(parent_worker, request);
 }
 
 // Many actors that one handler spawns often exchange messages with their neighbours, whose cells
@@ -374,7 +373,7 @@ actor_handle spawn_top(system_services* system, behavior_base&& first, std::stri
         })) {
       return made;
     }
-    pool_of(*system).check_thread_limit(true);
+    pool_of(*system).check_thread_limit();
   }
   return spawn_on(*system, home_for_top_actor(pool_of(*system)), request);
 }
@@ -403,7 +402,7 @@ actor_handle spawn_own(system_services* system, behavior_base&& first, std::stri
     if (pool.on_dedicated_thread(spawn)) {
       return made;
     }
-    pool.check_thread_limit(options.may_share_workers);
+    pool.check_thread_limit();
   }
   worker& to = options.home == own_home::any        ? pool.next_worker()
                : options.home == own_home::of_shard ? home_for_shard(pool)
@@ -421,7 +420,7 @@ actor_handle spawn_own_child(cell* parent, behavior_base&& first, std::string_vi
       options.pool == nullptr ? nullptr : options.pool->next_worker(current.system);
   actor_handle made;
   if (home == nullptr || !spawn_migrated(current.system, *home, request, made)) {
-    made = spawn_settled(current, request, options.may_share_workers);
+    made = spawn_settled(current, request);
   }
   return owned_by_state(parent, made);
 }
@@ -440,7 +439,7 @@ worker* thread_pool::next_worker(system_services& system) {
     }
   }
   if (workers_.empty()) {
-    pool_of(system).check_thread_limit(true);
+    pool_of(system).check_thread_limit();
     return nullptr;
   }
   // If most threads are blocked, the others would get all new actors, and keep them.

@@ -113,7 +113,8 @@ TEST_CASE(
     actor.tell(Quit{});
     system.drain();
     CHECK(told(log) ==
-          "outer pre_start; first pre_start; second pre_start; second post_stop; outer post_stop");
+          "outer pre_start; first pre_start; second pre_start; first post_stop; "
+          "second post_stop; outer post_stop");
   });
 }
 
@@ -165,7 +166,8 @@ TEST_CASE(
     system.drain();
     CHECK(told(log) ==
           "outer pre_start; brought pre_start; brought pre_restart; outer pre_restart; "
-          "outer post_restart; again pre_start; again post_stop; outer post_stop");
+          "brought post_stop; outer post_restart; again pre_start; again post_stop; "
+          "outer post_stop");
   });
 }
 

@@ -247,41 +247,72 @@ TEST_CASE_FIXTURE(Stage,
   CHECK(log.find("use another keybeat") != std::string::npos);
 }
 
-TEST_CASE_FIXTURE(Stage, "runtime/actor/lost_work: a restart names the work of an outer setup") {
-  fail(system.spawn(behaviors::setup<Machine>([this](Context& ctx) {
-    ctx.timers().every("heartbeat", Tick{}, 1s);
-    return supervised(obedient());
-  })));
-
-  CHECK(log.find("use behaviors::state") != std::string::npos);
-  CHECK(log.find("heartbeat") != std::string::npos);
-}
-
-TEST_CASE_FIXTURE(Stage, "runtime/actor/lost_work: a restart reports the child of an outer setup") {
-  fail(system.spawn(behaviors::setup<Machine>([this](Context& ctx) {
-    ctx.spawn(obedient());
-    return supervised(obedient());
-  })));
-
-  CHECK(log.find("use behaviors::state") != std::string::npos);
-}
-
 TEST_CASE_FIXTURE(Stage,
-                  "runtime/actor/lost_work: work that has ended or returns is not reported") {
-  const auto start = [this](Context& ctx) {
-    ctx.spawn(obedient());
-    ctx.timers().every("heartbeat", Tick{}, 1s);
-  };
+                  "runtime/actor/kept_work: a restart ends only the work inside its strategy") {
+  const auto inner = behaviors::setup<Machine>([this](Context& ctx) {
+    ctx.spawn(obedient(witness("inner child")), "inner");
+    return obedient();
+  });
   const auto actor = system.spawn(behaviors::setup<Machine>([&](Context& ctx) {
-    start(ctx);
-    ctx.timers().once("first", Tick{}, 1ms);
-    return behaviors::with_lifecycle(supervised(obedient()), {.post_restart = start});
+    ctx.spawn(obedient(witness("outer child")), "outer");
+    ctx.timers().every("heartbeat", Tick{}, 1s);
+    return supervised(inner);
   }));
-  system.advance(10ms);
+  run(actor, [](Context& ctx) { ctx.timers().every("of a handler", Tick{}, 1s); });
+
+  fail(actor);
+  fail(actor);
+  system.advance(1500ms);
+
+  CHECK(events == Events{"inner child", "inner child", "tick"});
+  system.stop(actor);
+  system.run();
+  CHECK(std::ranges::count(events, "outer child") == 1);
+}
+
+TEST_CASE_FIXTURE(Stage, "runtime/actor/kept_work: a pipe of an outer setup outlasts a restart") {
+  std::optional<casty::reply_to<int>> open;
+  const auto actor = system.spawn(behaviors::setup<Machine>([&](Context& ctx) {
+    ctx.pipe_to_self(ctx.await<int>([&](casty::reply_to<int> to) { open = std::move(to); }),
+                     [](const casty::result<int>& /*reply*/) { return Tick{}; });
+    return supervised(obedient());
+  }));
+
+  fail(actor);
+  open.value().tell(1);
+  system.run();
+
+  CHECK(events == Events{"tick"});
+}
+
+TEST_CASE_FIXTURE(Stage, "runtime/actor/kept_work: post_restart replaces the work of pre_start") {
+  const auto start = [this](Context& ctx) { ctx.spawn(obedient(witness("child")), "child"); };
+  const auto actor = system.spawn(behaviors::with_lifecycle(
+      supervised(obedient()), {.pre_start = start, .post_restart = start}));
 
   fail(actor);
 
-  CHECK(log.find("use behaviors::state") == std::string::npos);
+  CHECK(events == Events{"child"});
+  CHECK_FALSE(has_stopped(actor));
+}
+
+TEST_CASE_FIXTURE(Stage, "runtime/actor/interceptors: the hooks of a later behavior stop once") {
+  const auto holding = [this](const std::string& name) {
+    return behaviors::with_lifecycle(obedient(),
+                                     {.post_stop = [this, name] { events.push_back(name); }});
+  };
+  const auto actor = system.spawn(supervised(holding("first")));
+
+  go(actor, holding("replaced"));
+  go(actor, holding("removed"));
+  system.run();
+  CHECK(events == Events{"replaced"});
+  fail(actor);
+  CHECK(events == Events{"replaced", "removed"});
+  system.stop(actor);
+  system.run();
+
+  CHECK(events == Events{"replaced", "removed", "first"});
 }
 
 TEST_CASE_FIXTURE(Stage, "runtime/messaging/stashed_results: a dropped message leaves the count") {
