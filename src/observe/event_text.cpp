@@ -6,12 +6,13 @@
 #include "observe/query.hpp"
 #include "persistence/commit_times.hpp"
 #include "wire/json_writer.hpp"
+#include "wire/label_marks.hpp"
 
 namespace casty::observe {
 
-std::optional<std::string> decode_by_schema(std::string_view schema, byte_view bytes,
+std::optional<std::string> decode_by_schema(const wire::type_label& type, byte_view bytes,
                                             const wire::detail::type_names* names) {
-  const wire::form_tree forms(schema, names);
+  const wire::form_tree forms(type, names);
   const auto append = [](std::string& to, std::string_view text) { to += json_string(text); };
   return forms.root() == nullptr ? std::nullopt
                                  : wire::write_json(*forms.root(), bytes, {.append_text = append});
@@ -25,13 +26,12 @@ std::string value_json(const wire::type_label& type, byte_view bytes, known_name
   std::optional<std::string> fields;
   std::string damage;
   try {
-    fields =
-        decode_by_schema(type.description, bytes, known == names.end() ? nullptr : known->names);
+    fields = decode_by_schema(type, bytes, known == names.end() ? nullptr : known->names);
   } catch (const error& failed) {
     damage = failed.what();
   }
-  return json_object({{"type", json_string(type.name)},
-                      {"schema", json_string(type.description)},
+  return json_object({{"type", json_string(wire::name_without_mark(type.name))},
+                      {"schema", json_string(wire::schema_without_mark(type.description))},
                       {"fields", fields.value_or("null")},
                       {"bytes", fields ? "null" : json_string(wire::hex_of(bytes))},
                       {"damage", json_string(damage)}});

@@ -22,7 +22,7 @@ using known_names = std::span<const wire::detail::named_value>;
 /// @returns  Nothing if the value has a struct with serialization functions of its own.
 /// @throws   `casty::error` with corrupt if the bytes do not fit the schema.
 [[nodiscard]] std::optional<std::string> decode_by_schema(
-    std::string_view schema, byte_view bytes, const wire::detail::type_names* names = nullptr);
+    const wire::type_label& type, byte_view bytes, const wire::detail::type_names* names = nullptr);
 
 /// An object with `type`, `schema`, `damage`, and either `fields` or hexadecimal `bytes`.
 [[nodiscard]] std::string value_json(const wire::type_label& type, byte_view bytes,

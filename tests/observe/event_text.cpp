@@ -73,7 +73,7 @@ casty::stored_value everything() {
 }
 
 std::string decoded(const casty::stored_value& stored) {
-  return decode_by_schema(stored.type.label().description, stored.bytes).value_or("opaque");
+  return decode_by_schema(stored.type.label(), stored.bytes).value_or("opaque");
 }
 
 TEST_CASE("observe/event_text: each kind of field is decoded by the schema alone") {
@@ -82,7 +82,7 @@ TEST_CASE("observe/event_text: each kind of field is decoded by the schema alone
         R"([3,4],[18446744073709551615,"last"],250,[1,[[2,[]]]]])");
   CHECK(decoded(casty::stored_value::of(Pointing{std::make_unique<std::int32_t>(1)})) == "[1]");
   const std::array bytes{std::byte{1}, std::byte{9}};
-  CHECK(decode_by_schema("Named/1{count=u8}", bytes) == R"({"count":9})");
+  CHECK(decode_by_schema({"Named", 1, "Named/1{count=u8}"}, bytes) == R"({"count":9})");
 }
 
 TEST_CASE("observe/event_text: the names of the program serve for other fields of one version") {
@@ -103,16 +103,15 @@ TEST_CASE("observe/event_text: the names of the program serve for other fields o
 
 TEST_CASE("observe/event_text: a value whose form the schema does not state is not decoded") {
   for (const char* const schema : {"Own/1*", "", "Open/1{", "array<nothing,99999999999999>"}) {
-    CHECK_FALSE(decode_by_schema(schema, {}).has_value());
+    CHECK_FALSE(decode_by_schema({{}, 1, schema}, {}).has_value());
   }
 }
 
 TEST_CASE("observe/event_text: damaged bytes and schemas end with an error or a value") {
   const casty::stored_value stored = everything();
   for (std::size_t size = 0; size < stored.bytes.size(); ++size) {
-    CHECK_THROWS_AS(
-        (void)decode_by_schema(stored.type.label().description, {stored.bytes.data(), size}),
-        casty::error);
+    CHECK_THROWS_AS((void)decode_by_schema(stored.type.label(), {stored.bytes.data(), size}),
+                    casty::error);
   }
   std::mt19937 random(1);
   for (int round = 0; round < 2000; ++round) {
@@ -121,7 +120,7 @@ TEST_CASE("observe/event_text: damaged bytes and schemas end with an error or a 
     schema[random() % schema.size()] = schema[random() % schema.size()];
     bytes[random() % bytes.size()] = static_cast<std::byte>(random());
     try {
-      CHECK(decode_by_schema(schema, bytes) != "");
+      CHECK(decode_by_schema({{}, 1, schema}, bytes) != "");
     } catch (const casty::error& failed) {
       CHECK(failed.code() == casty::errc::corrupt);
     }

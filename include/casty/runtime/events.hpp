@@ -25,7 +25,7 @@ enum class dead_letter_reason : std::uint8_t {
   overflow,           ///< the mailbox was full
   late_reply,         ///< a second reply, or a reply to an asker that has given up
   system_terminated,  ///< the actor system has terminated
-  withdrawn,          ///< a reply of an event-sourced actor whose events did not become durable
+  withdrawn,          ///< a reply or a tell of an entity whose command was not committed
   peer_lost,          ///< the node of the receiver was lost before the message arrived there
   start_failed,       ///< the receiver is an entity that cannot start
   unreadable,         ///< the receiver is an entity whose events this program cannot read

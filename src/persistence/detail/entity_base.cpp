@@ -12,6 +12,7 @@
 #include "persistence/messages/serve_task.hpp"
 #include "persistence/messages/work_queue.hpp"
 #include "runtime/messaging/identified_requests.hpp"
+#include "runtime/state/send_watch.hpp"
 
 namespace casty::detail {
 
@@ -147,6 +148,7 @@ logger logger_of(const entity_base& entity) noexcept {
 
 void reject_command(entity_base& entity, std::vector<stored_value>& records) noexcept {
   records.clear();
+  send_watch::withdraw_held();
   if (command_draft* const draft = entity.core().state.running_draft()) {
     draft->reject();
   }

@@ -12,12 +12,12 @@
 #include "casty/persistence/detail/lost_fields_log.hpp"
 #include "core/check.hpp"
 #include "persistence/current_failure.hpp"
-#include "persistence/entities/escaped_effects.hpp"
 #include "persistence/entities/snapshot_checks.hpp"
 #include "persistence/entities/stored_names.hpp"
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/messaging/limited_log.hpp"
 #include "runtime/services/system_services.hpp"
+#include "runtime/state/send_watch.hpp"
 
 namespace casty::detail {
 
@@ -159,11 +159,10 @@ bool entity_state::apply(const stored_value& event, std::uint64_t sequence) {
 
 bool entity_state::replay_of_user(const stored_value& event, std::uint64_t sequence) {
   try {
-    if (snapshots_.is_rebuilt()) [[unlikely]] {  // only the walk has caused this recovery
-      const send_watch silence(send_watch::effect::discards);
+    if (entity_->instance() == nullptr) {
       return entity_->replay(event, sequence);
     }
-    const effect_watch watch(*entity_, handler_kind::event);
+    const send_watch silence(send_watch::effect::discards);  // the commit has sent these messages
     return entity_->replay(event, sequence);
   } catch (...) {
     if (snapshots_.is_provisional()) {
@@ -228,7 +227,6 @@ bool entity_state::settle(const request_scope& request, const void* message, key
 void entity_state::apply_new(const std::vector<stored_value>& events) {
   begin_change();
   drop_shared_replies();
-  const effect_watch watch(*entity_, handler_kind::event);
   for (const stored_value& each : events) {
     [[maybe_unused]] const bool is_known = entity_->replay(each, log_.sequence());
     CASTY_CHECK(is_known, "an entity persists only its own events");

@@ -10,7 +10,6 @@
 #include "runtime/messaging/traced_messages.hpp"
 #include "runtime/messaging/urgent_messages.hpp"
 #include "runtime/services/system_services.hpp"
-#include "runtime/state/send_watch.hpp"
 
 namespace casty::detail {
 
@@ -119,11 +118,6 @@ bool deliver_to_borrower(worker& routing, envelope* message) noexcept {
 void idle_routing_actor::post_through_inbox(envelope* message) noexcept {
   const cell* const receiver = message->actor;
   const bool is_urgent = message->kind == envelope_kind::urgent;
-  if (!send_watch::admits(message)) {
-    release();
-    discard_unsent(message);
-    return;
-  }
   attach_trace(message);
   if (home_of(receiver) == sender_->inbox || load(receiver->generation) != message->generation) {
     const actor_handle to{message->actor, message->generation, 0};

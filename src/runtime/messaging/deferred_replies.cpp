@@ -12,6 +12,7 @@
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/reply_gate.hpp"
 #include "runtime/state/cell.hpp"
+#include "runtime/state/send_watch.hpp"
 
 namespace casty::detail {
 
@@ -27,9 +28,7 @@ namespace {
       attach_reason(ask_of(reply), failure, ask_of(reply) == own ? facts : failure_facts());
       send_reply(ask_of(reply), failure);
     } else if (!reply_gate::end_deferred(reply, false)) {
-      worker& worker = *worker::current();
-      ++worker.arrived;
-      worker.to_dead_letters(reply, dead_letter_reason::withdrawn);
+      withdraw_unsent(reply);
     }
   }
 }

@@ -1,47 +1,65 @@
 /// @file
-/// `send_watch`: notices a message that is sent by code which should send none.
+/// `send_watch`: holds or discards the messages of code whose effects must wait.
 #pragma once
 
 #include <cstdint>
 #include <utility>
 
 #include "casty/core/detail/envelope.hpp"
+#include "runtime/state/cell.hpp"
 #include "runtime/state/trace_context.hpp"
 
 namespace casty::detail {
 
-/// While it exists, each send of this thread takes the slow path, which reports to it. So other
-/// sends pay nothing. It must not span a `co_await`.
+/// Destroys a message without a dead letter, and returns the permit that its sender has taken.
+void discard_unsent(envelope* message) noexcept;
+/// The same with a dead letter. On a worker.
+void withdraw_unsent(envelope* message) noexcept;
+
+/// While it exists, each send of this thread takes the slow path, which passes the message to it.
+/// So other sends pay nothing. It must not span a `co_await`.
 class send_watch {
  public:
-  enum class effect : std::uint8_t { notes, discards };
+  enum class effect : std::uint8_t { holds, discards };
 
-  explicit send_watch(effect chosen = effect::notes) noexcept
+  explicit send_watch(effect chosen) noexcept
       : outer_(std::exchange(current, this)),
         direct_(std::exchange(direct_inbox, no_inbox())),
         effect_(chosen) {}
   send_watch(const send_watch&) = delete;
   send_watch& operator=(const send_watch&) = delete;
+  /// Withdraws the messages that it still holds.
   ~send_watch() {
     current = outer_;
     if (!current_trace.is_active()) {
       direct_inbox = direct_;
     }
+    withdraw();
   }
 
-  /// The type of the first message; null if none was sent.
-  [[nodiscard]] const message_operations* first_sent() const noexcept { return first_sent_; }
+  /// Puts the held messages in front of `later`.
+  void move_before(envelope_queue& later) noexcept {
+    if (!held_.empty()) [[unlikely]] {
+      held_.append(later);
+      later.append(held_);
+    }
+  }
 
-  /// False if the caller must pass the message to `discard_unsent`.
-  [[nodiscard]] static bool admits(const envelope* message) noexcept {
+  [[nodiscard]] static bool is_active() noexcept { return current != nullptr; }
+  /// False if the caller sends the message.
+  [[nodiscard]] static bool takes(envelope* message) noexcept {
     if (current == nullptr ||
         (message->kind != envelope_kind::message && message->kind != envelope_kind::urgent)) {
-      return true;
+      return false;
     }
-    if (current->first_sent_ == nullptr) {
-      current->first_sent_ = message->operations;
+    current->effect_ == effect::holds ? current->held_.push(message) : discard_unsent(message);
+    return true;
+  }
+  /// Withdraws the messages that the current watch holds.
+  static void withdraw_held() noexcept {
+    if (current != nullptr) {
+      current->withdraw();
     }
-    return current->effect_ == effect::notes;
   }
 
   /// Hides the sends of a hook that the watched code calls, such as the one for log lines.
@@ -57,23 +75,26 @@ class send_watch {
   };
 
  private:
+  void withdraw() noexcept {
+    while (!held_.empty()) [[unlikely]] {
+      withdraw_unsent(held_.pop());
+    }
+  }
+
   // No cell refers to this address.
   [[nodiscard]] static const worker_inbox* no_inbox() noexcept {
     return reinterpret_cast<const worker_inbox*>(&unused);
   }
 
+  // Not inline: a second library with static TLS could not be loaded with `dlopen`.
   // NOLINTNEXTLINE(cppcoreguidelines-avoid-non-const-global-variables)
-  __attribute__((tls_model(
-      "initial-exec"))) static constinit inline thread_local send_watch* current = nullptr;
+  __attribute__((tls_model("initial-exec"))) static constinit thread_local send_watch* current;
   alignas(64) static constexpr char unused = 0;
 
   send_watch* outer_;
   const worker_inbox* direct_;
-  const message_operations* first_sent_ = nullptr;
+  envelope_queue held_;
   effect effect_;
 };
-
-/// Destroys a message without a dead letter, and returns the permit that its sender has taken.
-void discard_unsent(envelope* message) noexcept;
 
 }  // namespace casty::detail
