@@ -195,7 +195,7 @@ TEST_CASE("persistence/entity: the first write after a long replay saves a defau
   }
 }
 
-TEST_CASE("persistence/entity: another version ignores default snapshots, and not explicit ones") {
+TEST_CASE("persistence/entity: another version ignores snapshots, also those of a policy") {
   for (const bool is_explicit : {false, true}) {
     till_cluster t;
     t.world.keeps_entries = false;
@@ -215,7 +215,7 @@ TEST_CASE("persistence/entity: another version ignores default snapshots, and no
         c.run_for(10s);
       }
 
-      CHECK(c[0].system().ask<Read>(tills["a"]).get().cents == (is_explicit ? 60 : 120));
+      CHECK(c[0].system().ask<Read>(tills["a"]).get().cents == 120);
     });
   }
 }

@@ -103,11 +103,16 @@ behavior<Adder<State>> adder(casty::journal journal, casty::snapshot_policy snap
   });
 }
 
+// Only these snapshots outlast a build. The events exist until there are `keep` snapshots.
+casty::snapshot_policy permanent_snapshots(std::uint64_t events, std::uint32_t keep = 3) {
+  return {.events = events, .keep = keep, .deletes_events = true};
+}
+
 // Adds 1, 2 and 3 with the first release, which leaves a snapshot after event 3.
 void write_with_first_release(const casty::journal& journal, bool deletes_events) {
   casty::testkit::test_system system(1);
   const auto entity =
-      system.spawn(adder<Sum>(journal, {.events = 3, .keep = 1, .deletes_events = deletes_events}));
+      system.spawn(adder<Sum>(journal, permanent_snapshots(3, deletes_events ? 1 : 3)));
   for (const std::int64_t number : {1, 2, 3}) {
     entity.tell(Add{number});
   }
@@ -127,7 +132,7 @@ recovered<State> recover(const casty::journal& journal) {
   casty::testkit::test_system system(
       1, {.log_to = [&log](const casty::log_line& line) { log.emplace_back(line.text); }});
   const auto entity = system.spawn(behaviors::supervise(
-      adder<State>(journal),
+      adder<State>(journal, permanent_snapshots(100)),
       casty::one_for_one_strategy{.decider = [&error](const std::exception_ptr& failure) {
         try {
           std::rethrow_exception(failure);
@@ -182,7 +187,7 @@ TEST_CASE("persistence/event_sourcing: a snapshot replaces one of another schema
   write_with_first_release(journal, false);
   {
     casty::testkit::test_system system(1);
-    system.spawn(adder<Statistics>(journal, {.events = 2, .keep = 1})).tell(Add{4});
+    system.spawn(adder<Statistics>(journal, permanent_snapshots(2))).tell(Add{4});
     system.run();
   }
 

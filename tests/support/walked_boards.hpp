@@ -39,7 +39,6 @@ struct Board : casty::protocol<Score, Ring, Remind, Look, casty::watched<Look>> 
 struct Mail {};
 
 enum class grade : std::uint8_t { low, high };
-enum class moved_grade : std::uint8_t { none, low, high };
 
 struct Totals {
   std::int64_t events = 0;
@@ -53,9 +52,9 @@ struct LongerTotals {
   bool is_closed = false;
 };
 struct MovedTotals {
-  std::int64_t events = 0;
   std::int64_t points = 0;
-  moved_grade level = moved_grade::low;
+  std::int64_t events = 0;
+  grade level = grade::low;
   bool is_closed = false;
 };
 

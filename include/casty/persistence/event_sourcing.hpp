@@ -155,6 +155,9 @@ struct event_sourcing {
   /// the commands in its mailbox before it writes, and all their replies wait for that write. A
   /// handler may then see events that are never stored, and its other messages do not wait.
   std::uint32_t commands_per_write = 1;
+  /// The version of the event handlers and the initial state. With 0, each new build replays the
+  /// events instead of loading its snapshots. With another number, only a change of it does.
+  std::uint32_t replay_version = 0;
   /// Called with the state after each recovery, before the next command.
   std::type_identity_t<
       std::function<void(actor_context<typename OnCommand::protocol>&, const State&)>>
@@ -179,7 +182,7 @@ namespace behaviors {
 ///
 /// @tparam State  Must be copyable, and serializable if snapshots are used.
 /// @throws        `casty::error` with bad_argument if snapshots are enabled for a state that is not
-///                serializable, or if `commands_per_write` is 0.
+///                serializable without loss, or if `commands_per_write` is 0.
 template <class State, class OnEvent, class OnCommand>
 [[nodiscard]] auto event_sourced(event_sourcing<State, OnEvent, OnCommand> parts) {
   using commands = typename OnCommand::protocol;
@@ -213,6 +216,9 @@ template <class State, class OnEvent, class OnCommand>
   } else {
     if constexpr (!wire::detail::storable<State>) {
       detail::refuse_snapshots(parts.entity_id, parts.snapshots.events);
+    } else if constexpr (wire::detail::is_guessed<State>) {
+      detail::refuse_unproven_snapshots(parts.entity_id, parts.snapshots.events,
+                                        wire::detail::guess_text<State>);
     }
     if (parts.commands_per_write == 0) {
       detail::refuse_empty_batches(parts.entity_id);

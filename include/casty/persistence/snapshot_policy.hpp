@@ -7,7 +7,8 @@
 namespace casty {
 
 /// Determines when snapshots of the state are stored. Recovery begins with the newest snapshot
-/// instead of the first event.
+/// instead of the first event. As long as its events exist, a snapshot is only a cache: another
+/// build of the program replays these events, unless it has the same `replay_version`.
 struct snapshot_policy {
   std::uint64_t events = 0;     ///< take one after this many events; 0: never
   std::uint32_t keep = 2;       ///< number of snapshots to keep, at least 1

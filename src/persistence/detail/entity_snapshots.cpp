@@ -18,6 +18,7 @@
 #include "persistence/storage_host.hpp"
 #include "runtime/services/system_services.hpp"
 #include "wire/fixed_name.hpp"
+#include "wire/label_marks.hpp"
 
 namespace casty::detail {
 
@@ -82,6 +83,16 @@ task<bool> has_all_events(const entity_log& log, std::uint64_t snapshot) {
       (page.first == 1 || is_erased_event(page.events.front()));
 }
 
+// Nothing unless the entity saves caches.
+std::optional<stored_type> cache_label_of(const entity_base& entity) {
+  if (const entity_instance* const instance = entity.instance()) {
+    return instance->kind->cache;
+  }
+  return saves_caches(entity.snapshots())
+             ? std::optional(cache_label(*entity.codec(), entity.replay_version()))
+             : std::nullopt;
+}
+
 // False if a readable snapshot differs only by the compiler or the standard library of its writer.
 bool lacks_fields(const wire::type_label& snapshot, const wire::type_label& state) {
   return snapshot.version != state.version ||
@@ -143,9 +154,9 @@ task<entity_snapshots::start> entity_snapshots::restore(entity_base& entity, ent
   co_return begun;
 }
 
-const stored_type* entity_snapshots::cache_label_of(const entity_base& entity) noexcept {
+bool entity_snapshots::has_default_snapshots(const entity_base& entity) noexcept {
   const entity_instance* const instance = entity.instance();
-  return instance != nullptr && instance->kind->cache ? &*instance->kind->cache : nullptr;
+  return instance != nullptr && instance->kind->has_default_snapshots;
 }
 
 void entity_snapshots::set_size(const stored_value& state) noexcept {
@@ -156,7 +167,7 @@ void entity_snapshots::set_size(const stored_value& state) noexcept {
 task<void> entity_snapshots::begin_with(entity_base& entity, entity_log& log,
                                         stored_snapshot& newest) {
   const entity_kind* const kind = entity.instance() ? entity.instance()->kind.get() : nullptr;
-  const stored_type* const own = cache_label_of(entity);
+  const std::optional<stored_type> own = cache_label_of(entity);
   const std::optional<stored_type> cached = state_in_cache(newest.state.type);
   set_size(newest.state);
   if (std::optional<stored_snapshot> rebuilt =
@@ -165,10 +176,10 @@ task<void> entity_snapshots::begin_with(entity_base& entity, entity_log& log,
               : kind->rebuilt->in_place_of(newest, log.id(), log.admitted().epoch)) {
     is_rebuilt_ = true;
     newest = *std::move(rebuilt);
-  } else if (own != nullptr && newest.state.type == *own) {
-    newest.state.type = entity.codec()->type();
+  } else if (own && cached && is_same_cache(newest.state.type, *own)) {
+    newest.state.type = *cached;
   } else if (!is_erased_event(newest.state)) {
-    if (cached || (kind != nullptr && events_may_replace(*kind, newest.state.type))) {
+    if (cached || !entity.snapshots().deletes_events) {
       auto checking = has_all_events(log, newest.sequence);
       if (const bool has_events = co_await checking; has_events) {
         if (!load_provisionally(entity, log, newest)) {
@@ -179,7 +190,7 @@ task<void> entity_snapshots::begin_with(entity_base& entity, entity_log& log,
     }
     newest.state.type = cached.value_or(newest.state.type);
     is_explicit_ = true;
-    if (own != nullptr && !kind->lacks_replay_version) {
+    if (own && kind != nullptr && !kind->lacks_replay_version) {
       warn_of_permanent_snapshot(entity, log);
     }
   }
@@ -320,7 +331,9 @@ void entity_snapshots::become_partial(const entity_base& entity, const entity_lo
                       "snapshot and delete no event"
                     : "a later program has stored more than this one reads; the next snapshot "
                       "drops that",
-        {{"entity", log.id()}, {"type", label.name}, {"stored", label.description}});
+        {{"entity", log.id()},
+         {"type", label.name},
+         {"stored", wire::schema_without_mark(label.description)}});
   }
 }
 
@@ -340,8 +353,7 @@ task<errc> entity_snapshots::save(entity_base& entity, entity_log& log, std::uin
     stored_snapshot made{sequence, entity.codec()->save(entity.state())};
     set_size(made.state);
     check_state_size(entity, log, made.state.bytes.size());
-    if (const stored_type* const cache = cache_label_of(entity);
-        cache != nullptr && !is_explicit_) {
+    if (const std::optional<stored_type> cache = cache_label_of(entity); cache && !is_explicit_) {
       made.state.type =
           is_provisional_ ? entity.instance()->kind->provisional_cache.value_or(*cache) : *cache;
       if (const wake_host* const shard = log.wakes()) {

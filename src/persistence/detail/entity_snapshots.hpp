@@ -62,22 +62,21 @@ class entity_snapshots {
   }
   /// A default snapshot waits until the new records are as large as the last one.
   [[nodiscard]] bool is_worth_saving(const entity_base& entity) const noexcept {
-    return bytes_to_pay_ == 0 || cache_label_of(entity) == nullptr;
+    return bytes_to_pay_ == 0 || !has_default_snapshots(entity);
   }
   /// Whether a default snapshot would cost less than the next replay. A record may cost a page of
   /// the file, and a snapshot two writes.
   [[nodiscard]] bool was_long_replay(const entity_base& entity,
                                      const entity_log& log) const noexcept {
     constexpr std::uint64_t records_min = 32;
-    return log.sequence() - last_ >= records_min && cache_label_of(entity) != nullptr;
+    return log.sequence() - last_ >= records_min && has_default_snapshots(entity);
   }
   /// Saves the state, which includes the events up to `sequence`. Logs a failure, and returns it.
   [[nodiscard]] task<errc> save(entity_base& entity, entity_log& log, std::uint64_t sequence);
   void failed(const entity_log& log, std::string_view reason);
 
  private:
-  /// Null unless the entity has default snapshots.
-  [[nodiscard]] static const stored_type* cache_label_of(const entity_base& entity) noexcept;
+  [[nodiscard]] static bool has_default_snapshots(const entity_base& entity) noexcept;
   void set_size(const stored_value& state) noexcept;
   /// Sets the state from the best source that stands for this snapshot, or leaves it initial.
   [[nodiscard]] task<void> begin_with(entity_base& entity, entity_log& log,

@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include "wire/label_marks.hpp"
+
 namespace casty::detail {
 
 void throw_journal_failure(const journal_use& journal, errc code, std::string_view detail) {
@@ -61,8 +63,8 @@ void log_ignored(const logger& log, const outdated_snapshot& snapshot) {
   log.info("snapshot has another schema; replaying all events instead",
            {{"entity", snapshot.entity},
             {"sequence", snapshot.sequence},
-            {"stored", snapshot.stored.description},
-            {"state", snapshot.state.description}});
+            {"stored", wire::schema_without_mark(snapshot.stored.description)},
+            {"state", wire::schema_without_mark(snapshot.state.description)}});
 }
 
 void log_defaulted(const logger& log, const outdated_snapshot& snapshot) {
@@ -71,8 +73,8 @@ void log_defaulted(const logger& log, const outdated_snapshot& snapshot) {
       "events were deleted",
       {{"entity", snapshot.entity},
        {"sequence", snapshot.sequence},
-       {"stored", snapshot.stored.description},
-       {"state", snapshot.state.description}});
+       {"stored", wire::schema_without_mark(snapshot.stored.description)},
+       {"state", wire::schema_without_mark(snapshot.state.description)}});
 }
 
 void throw_without_events(const outdated_snapshot& snapshot) {
@@ -80,8 +82,8 @@ void throw_without_events(const outdated_snapshot& snapshot) {
               "'" + std::string(snapshot.entity) + "': the snapshot after event " +
                   std::to_string(snapshot.sequence) +
                   " has another schema, and its events were deleted; add an upcaster from " +
-                  std::string(snapshot.stored.description) + " to " +
-                  std::string(snapshot.state.description));
+                  wire::schema_without_mark(snapshot.stored.description) + " to " +
+                  wire::schema_without_mark(snapshot.state.description));
 }
 
 }  // namespace casty::detail

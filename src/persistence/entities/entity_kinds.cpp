@@ -41,8 +41,13 @@ entity_kind make_kind(const kind_settings& settings) {
                    .meter = std::make_shared<hosted_meter>()};
   if (kind.code->codec == nullptr) {
     refuse_snapshots(settings.type, kind.snapshots.events);
-  } else if (!settings.snapshots && kind.code->codec->guess.empty()) {
+  } else if (settings.snapshots) {
+    refuse_unproven_snapshots(settings.type, kind.snapshots.events, kind.code->codec->guess);
+  } else if (kind.code->codec->guess.empty()) {
     kind.snapshots.events = records_of_a_cached_snapshot;
+    kind.has_default_snapshots = true;
+  }
+  if (saves_caches(kind.snapshots)) {
     kind.cache = cache_label(*kind.code, settings.versions);
   }
   kind.lacks_default_snapshots = !settings.snapshots && !kind.cache;

@@ -13,6 +13,7 @@
 #include "persistence/derived_snapshots.hpp"
 #include "persistence/entities/loaded_code.hpp"
 #include "wire/form_tree.hpp"
+#include "wire/label_marks.hpp"
 
 namespace casty::detail {
 
@@ -59,10 +60,11 @@ std::string field_names_of_state(const entity_code& code) {
   return text;
 }
 
+std::string text_of_build() { return "build " + std::to_string(hash_of_loaded_code()); }
+
 std::string text_of_handlers(const entity_code& code, const handler_versions& versions) {
-  return versions.replay
-             ? "replay " + field_names_of_state(code) + ' ' + *versions.replay
-             : "build " + std::to_string(hash_of_loaded_code()) + ' ' + versions.program;
+  return versions.replay ? "replay " + field_names_of_state(code) + ' ' + *versions.replay
+                         : text_of_build() + ' ' + versions.program;
 }
 
 stored_type label_with_hash(const wire::type_label& state, const std::string& hashed) {
@@ -89,13 +91,29 @@ state_hash hash_of_state(const state_codec& codec, const void* state) {
 
 stored_type cache_label(const entity_code& code, const handler_versions& versions) {
   const std::uint64_t initial = versions.is_hosted ? hash_of_initial_state(code) : 0;
-  return label_with_hash(code.codec->type().label(),
+  return label_with_hash(code.codec->labels().whole,
                          std::to_string(initial) + ' ' + text_of_handlers(code, versions));
+}
+
+stored_type cache_label(const state_codec& codec, std::uint32_t replay_version) {
+  return label_with_hash(codec.labels().whole, replay_version == 0
+                                                   ? text_of_build()
+                                                   : "replay " + std::to_string(replay_version));
+}
+
+stored_type without_mark(const stored_type& type) {
+  const wire::type_label& label = type.label();
+  return stored_type({wire::schema_without_mark(label.name), label.version,
+                      wire::schema_without_mark(label.description)});
+}
+
+bool is_same_cache(const stored_type& snapshot, const stored_type& own) {
+  return snapshot == own || without_mark(snapshot) == without_mark(own);
 }
 
 stored_type provisional_label(const stored_type& cache) {
   return label_with_hash(state_in_cache(cache).value_or(cache).label(),
-                         std::string("provisional ").append(cache.label().name));
+                         std::string("provisional ").append(without_mark(cache).label().name));
 }
 
 std::optional<stored_type> state_in_cache(const stored_type& snapshot) {

@@ -1,7 +1,7 @@
 /// @file
 /// The labels of snapshots that are only a cache.
 ///
-/// A snapshot keeps the result of the event handlers that made it. So a default snapshot has a hash
+/// A snapshot keeps the result of the event handlers that made it. So a snapshot has a hash
 /// in its name, "casty.cache/HASH/STATE", which stands for these handlers and the initial state. A
 /// program with another hash takes it for one of another type, and replays the events. Earlier
 /// releases do that, too.
@@ -37,9 +37,15 @@ struct state_hash {
 [[nodiscard]] stored_type provisional_label(const stored_type& cache);
 /// The label of the state in a cache of any program. Empty for another snapshot.
 [[nodiscard]] std::optional<stored_type> state_in_cache(const stored_type& snapshot);
-/// Whether the events of an entity of this kind may replace such a snapshot, if they all exist.
-[[nodiscard]] inline bool events_may_replace(const entity_kind& kind, const stored_type& snapshot) {
-  return kind.cache.has_value() || state_in_cache(snapshot).has_value();
+/// The label of the caches of an entity of `event_sourced`.
+[[nodiscard]] stored_type cache_label(const state_codec& codec, std::uint32_t replay_version);
+/// Whether the handlers of `own` have made this snapshot. Its enumerators may have other values.
+[[nodiscard]] bool is_same_cache(const stored_type& snapshot, const stored_type& own);
+[[nodiscard]] stored_type without_mark(const stored_type& type);
+
+/// A snapshot that replaces its events must stay valid for all later programs.
+[[nodiscard]] inline bool saves_caches(const snapshot_policy& policy) noexcept {
+  return policy.events != 0 && !policy.deletes_events;
 }
 
 }  // namespace casty::detail

@@ -146,11 +146,11 @@ task<reviewed_snapshot> review_snapshot(const replay_source* source) {
   if (const bool has_state = co_await replaying; !has_state) {
     co_return without_state(replay);
   }
-  if (stored->state.type != kind.cache) {
+  if (!kind.cache || !is_same_cache(stored->state.type, *kind.cache)) {
     auto replacing = with_replacement(source, &replay, snapshot_finding::discarded);
     co_return co_await replacing;
   }
-  stored->state.type = codec_of(*source).type();
+  stored->state.type = state_in_cache(stored->state.type).value_or(stored->state.type);
   const std::optional<state_hash> loaded = hash_of_snapshot(*source, *stored);
   const std::optional<decoded_state> replayed = decoded(*source, replay);
   if (!loaded || !replayed || replayed->hash.exact == loaded->exact) {

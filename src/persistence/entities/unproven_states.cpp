@@ -1,11 +1,21 @@
 #include "persistence/entities/unproven_states.hpp"
 
 #include <set>
+#include <string>
 
 #include "casty/persistence/detail/entity_kind.hpp"
+#include "core/reject_if.hpp"
 #include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
+
+void refuse_unproven_snapshots(std::string_view entity, std::uint64_t events,
+                               std::string_view guess) {
+  reject_if(events != 0 && !guess.empty(),
+            "the snapshots of '" + std::string(entity) +
+                "' would lose a part of the state: " + std::string(guess) +
+                "; give the field a casty::stored_as, or set is_lossless in casty::schema");
+}
 
 void log_unproven_state(system_services& system, const entity_base& entity, std::string_view id) {
   const auto is_first = [&system](const void* subject) {
@@ -14,15 +24,8 @@ void log_unproven_state(system_services& system, const entity_base& entity, std:
   };
   const state_codec* const codec = entity.codec();
   const entity_instance* const instance = entity.instance();
-  if (instance == nullptr || !instance->kind->lacks_default_snapshots) {
-    if (codec != nullptr && !codec->guess.empty() && entity.snapshots().events != 0 &&
-        is_first(codec)) {
-      logger(&system).warning(
-          "the snapshots of this type may lose a part of the state; give the field a "
-          "casty::stored_as, or set is_lossless in casty::schema",
-          {{"entity", id}, {"field", codec->guess}});
-    }
-  } else if (is_first(instance->kind->code->names.data())) {
+  if (instance != nullptr && instance->kind->lacks_default_snapshots &&
+      is_first(instance->kind->code->names.data())) {
     if (codec == nullptr) {
       logger(&system).info(
           "entities of this type replay all events, because their state cannot be serialized; "

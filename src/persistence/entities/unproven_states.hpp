@@ -8,8 +8,7 @@
 
 namespace casty::detail {
 
-/// Logs that such a state gets no default snapshots, or that its requested snapshots may lose data.
-/// Each system logs it once for each type.
+/// Logs that such a state gets no default snapshots. Each system logs it once for each type.
 void log_unproven_state(system_services& system, const entity_base& entity, std::string_view id);
 
 }  // namespace casty::detail

@@ -212,6 +212,7 @@ struct system_measures {
   log_limit journal_log;
   log_limit poison_log;
   log_limit lost_work_log;
+  std::atomic<bool> has_too_many_keys = false;  // see key_memory.hpp
   log_limit lost_failure_log;
   log_limit twin_log;
   locked<std::set<const void*>> unproven_states;  // the types that were logged

@@ -142,7 +142,14 @@ TEST_CASE("persistence/detail/unreadable_snapshot: without events, the error has
 TEST_CASE("persistence/detail/unreadable_snapshot: events are kept until a snapshot was read") {
   const casty::journal journal = casty::in_memory_journal();
   casty::testkit::blocking_journal stored(journal);
-  (void)count(journal, fault_kind::none, 4, false, 1U);
+  {
+    casty::testkit::test_system system(1);
+    const auto entity =
+        system.spawn(counter(journal, {.events = 3, .keep = 2, .deletes_events = true}));
+    for (int command = 0; command < 4; ++command) {
+      (void)system.ask<Count>(entity).get();
+    }
+  }
 
   CHECK(count(journal, fault_kind::exception, 7, true, 1U).last_reply == 11);
   CHECK(stored.load("a", 0).first == 1);

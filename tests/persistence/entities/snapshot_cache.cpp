@@ -6,6 +6,7 @@
 #include <functional>
 #include <limits>
 #include <memory>
+#include <optional>
 #include <queue>
 #include <string>
 #include <string_view>
@@ -109,7 +110,8 @@ struct program {
     options.node.data_dir = "data";
     options.node.storage = "sqlite:events";
     const auto host = [this](casty::simulation::node& node) {
-      const casty::entity_options hosted{.num_shards = 1, .replay_version = "1"};
+      casty::entity_options hosted{.num_shards = 1, .replay_version = replay_version};
+      hosted.snapshots = snapshots;
       (void)(is_later ? node.system().host(mixtures, entity<AddedLater>(), hosted)
                       : node.system().host(mixtures, entity<Added>(), hosted));
       node.system().started();
@@ -143,6 +145,8 @@ struct program {
 
   casty::journal journal = casty::in_memory_journal();
   Mixed initial;
+  std::optional<casty::snapshot_policy> snapshots;
+  std::string replay_version = "1";
   std::int32_t factor = 1;
   bool has_heap = false;
   bool is_later = false;
@@ -214,6 +218,68 @@ TEST_CASE(
   p.run_alone(150, "b");
 
   CHECK(p.label_of_snapshot("a") == p.label_of_snapshot("b"));
+}
+
+// Counts the events that an entity of `event_sourced` applies when it starts.
+struct older_form {
+  int start(std::uint32_t replay_version, std::int32_t events = 0) {
+    int applied = 0;
+    const auto apply = [&applied](std::int32_t total, const Added& e) {
+      ++applied;
+      return total + e.number;
+    };
+    const auto decide = [](const std::int32_t& total, const Add& m) {
+      m.reply_to.tell(total);
+      return casty::behaviors::persisted(Added{m.events});
+    };
+    casty::testkit::test_system system(1);
+    const auto entity = system.spawn(casty::behaviors::event_sourced(
+        casty::event_sourcing{.entity_id = "a",
+                              .journal = journal,
+                              .initial_state = std::int32_t{0},
+                              .on_event = casty::on_event<Added>(apply),
+                              .on_command = casty::on_command<Add>(decide),
+                              .snapshots = policy,
+                              .replay_version = replay_version}));
+    system.drain();
+    const int replayed = applied;
+    for (std::int32_t each = 0; each < events; ++each) {
+      (void)system.ask<Add>(entity, 1).get();
+    }
+    system.drain();
+    return replayed;
+  }
+
+  casty::journal journal = casty::in_memory_journal();
+  casty::snapshot_policy policy = {.events = 10};
+};
+
+TEST_CASE("persistence/entities/snapshot_cache: the snapshots of a policy are a cache") {
+  older_form p;
+  p.start(1, 23);
+
+  CHECK(p.start(1) == 3);
+  CHECK(p.start(2) == 23);
+}
+
+TEST_CASE("persistence/entities/snapshot_cache: a snapshot that replaces its events stays valid") {
+  older_form p{.policy = {.events = 10, .deletes_events = true}};
+  p.start(1, 43);
+
+  CHECK(p.start(2) == 3);
+}
+
+TEST_CASE(
+    "persistence/entities/snapshot_cache: a policy does not keep the result of old handlers") {
+  program p;
+  p.snapshots = casty::snapshot_policy{.events = 10};
+  p.run_hosted([&] {
+    p.deploy(150);
+    p.is_credit = true;
+    p.replay_version = "2";
+
+    CHECK(p.deploy(0) == 150);
+  });
 }
 
 template <class State>

@@ -43,6 +43,7 @@ struct game {
     (void)simulation::run(
         log.with(options), [this](simulation::node& started) { host(started); },
         [&](simulation::cluster& c) {
+          cluster = &c;
           node = &c[0];
           scenario();
         });
@@ -90,6 +91,7 @@ struct game {
   std::int64_t bonus = 0;
   std::int64_t applied = 0;
   support::recorded_log log;
+  simulation::cluster* cluster = nullptr;
   simulation::node* node = nullptr;
 };
 
@@ -138,8 +140,9 @@ TEST_CASE("persistence/entities/snapshot_checks: a replay_version without effect
   support::tills::till_kit t;
 
   CHECK_THROWS_WITH(t.host({.replay_version = ""}), doctest::Contains("is empty"));
-  CHECK_THROWS_WITH(t.host({.snapshots = {{.events = 10}}, .replay_version = "1"}),
-                    doctest::Contains("only to default snapshots"));
+  CHECK_THROWS_WITH(
+      t.host({.snapshots = {{.events = 10, .deletes_events = true}}, .replay_version = "1"}),
+      doctest::Contains("the type has deletes_events"));
 }
 
 TEST_CASE("persistence/entities/snapshot_checks: another initial state discards the snapshots") {
@@ -186,6 +189,7 @@ TEST_CASE("persistence/entities/snapshot_checks: a snapshot that outlasts a vers
   g.hosted = {.num_shards = 2, .snapshots = {{.events = 10, .keep = 1, .deletes_events = true}}};
   g.run([&] {
     g.score(200);
+    g.cluster->run_for(casty::duration::seconds(5));  // for the deletion
     g.rate = 2;
     g.hosted = {.num_shards = 2, .replay_version = "2"};
     g.deploy();

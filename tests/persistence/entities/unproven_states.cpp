@@ -96,12 +96,23 @@ TEST_CASE("persistence/entities/unproven_states: a guess gets no default snapsho
   CHECK(seen.warnings[0].starts_with("entities of this type replay all events"));
 }
 
-TEST_CASE("persistence/entities/unproven_states: requested snapshots stay, with a warning") {
-  const restart seen = after_restart<SortedState>(casty::snapshot_policy{.events = 50});
+TEST_CASE("persistence/entities/unproven_states: a policy is refused for a guess") {
+  const auto older_form = [] {
+    return casty::behaviors::event_sourced(casty::event_sourcing{
+        .entity_id = "tea",
+        .journal = casty::in_memory_journal(),
+        .initial_state = SortedState(),
+        .on_event = casty::on_event<Offered>([](SortedState state, const Offered& event) {
+          state.add(event.price);
+          return state;
+        }),
+        .on_command = casty::on_command<Offer>([](const Offer&) { return casty::behaviors::same; }),
+        .snapshots = {.events = 50}});
+  };
 
-  CHECK(seen.applied_events == 20);
-  REQUIRE(seen.warnings.size() == 1);
-  CHECK(seen.warnings[0].starts_with("the snapshots of this type may lose"));
+  CHECK_THROWS_WITH(after_restart<SortedState>(casty::snapshot_policy{.events = 50}),
+                    doctest::Contains("would lose a part of the state"));
+  CHECK_THROWS_WITH((void)older_form(), doctest::Contains("would lose a part of the state"));
 }
 
 TEST_CASE("persistence/entities/unproven_states: a class with its own functions keeps snapshots") {

@@ -369,11 +369,11 @@ TEST_CASE("sharding/walk: the events replace the snapshot of a former policy") {
       s.next.rate = 2;
       s.deploy();
       s.wait();
-      CHECK(s.points("late") == 200);  // a type with a policy has no walk
+      const std::int64_t expected = deletes ? 200 : 400;
+      CHECK(s.points("late") == expected);
 
       s.next.options.snapshots.reset();
       s.deploy();
-      const std::int64_t expected = deletes ? 200 : 400;
       CHECK(s.points("early") == expected);
       s.wait();
       s.shared.applied = 0;
@@ -499,8 +499,9 @@ TEST_CASE("sharding/walk: options without a meaning are refused") {
   CHECK_THROWS_WITH(t.host({.walk_share = 1.5}), Contains("from 0 to 1"));
   CHECK_THROWS_WITH(t.host({.replays_in_background = true, .walk_share = 0}),
                     Contains("needs the walk"));
-  CHECK_THROWS_WITH(t.host({.snapshots = {{.events = 10}}, .replays_in_background = true}),
-                    Contains("only to default snapshots"));
+  CHECK_THROWS_WITH(t.host({.snapshots = {{.events = 10, .deletes_events = true}},
+                            .replays_in_background = true}),
+                    Contains("the type has deletes_events"));
 }
 
 }  // namespace snapshot_walk_test

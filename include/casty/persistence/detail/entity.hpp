@@ -147,7 +147,7 @@ class entity final : public entity_shell<Commands, Events, Parts, event_state> {
     using form = typename command_plan::template form<Message>;
     actor_context<Commands>& ctx = has_draft<Message> || !form::takes_context ? ctx_ : lasting();
     if constexpr (copies_entity_state<form, decltype(state_)>) {
-      detail::warn<command_handler_copies_the_state<Message, decltype(state_)>>();
+      command_handler_copies_the_state<Message, decltype(state_)>::see();
     }
     if constexpr (is_ignore<handler>) {
       return outcome::same;
@@ -196,6 +196,9 @@ class entity final : public entity_shell<Commands, Events, Parts, event_state> {
   }
   [[nodiscard]] command_table commands() const noexcept override {
     return table_of(messages_of<Commands>{});
+  }
+  [[nodiscard]] std::uint32_t replay_version() const noexcept override {
+    return parts_->replay_version;
   }
   void recovered() override {
     if (parts_->after_recovery) {

@@ -76,6 +76,7 @@ struct command_table {
 /// Converts between a state and its snapshots.
 struct state_codec {
   stored_type (*type)();
+  const wire::detail::stored_labels& (*labels)();
   bool (*is_whole_state)(const stored_type& stored);
   bool (*is_newer_state)(const stored_type& stored);
   stored_value (*save)(const void* state);
@@ -83,7 +84,7 @@ struct state_codec {
   std::string_view guess;  // the field that may lose data; empty if the state is proven
 };
 
-/// Like `stored_value::of`, but without the compiler's warning for a type that is not proven: only
+/// Like `stored_value::of`, but without the compile error for a type that is not proven: only
 /// the options show whether the program asks for snapshots.
 [[nodiscard]] stored_value encode_state(const stored_type& type,
                                         const wire::detail::value_kind& kind,
@@ -92,6 +93,7 @@ struct state_codec {
 template <class State>
 inline constexpr state_codec codec_of_state = {
     &stored_type::of<State>,
+    &wire::detail::labels_of<State>,
     &detail::holds_whole_state<State>,
     &detail::holds_newer_state<State>,
     [](const void* state) {
@@ -122,6 +124,8 @@ class entity_base {
   /// Applies the stored event to the state. False if it is not an event of the entity.
   [[nodiscard]] virtual bool replay(const stored_value& event, std::uint64_t sequence) = 0;
   virtual void recovered() = 0;
+  /// Only for `event_sourced`: see `event_sourcing::replay_version`.
+  [[nodiscard]] virtual std::uint32_t replay_version() const noexcept { return 0; }
   /// Null unless the entity is one of `behaviors::entity`.
   [[nodiscard]] virtual const entity_instance* instance() const noexcept { return nullptr; }
 

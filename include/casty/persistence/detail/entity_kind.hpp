@@ -61,6 +61,8 @@ struct entity_kind {
   std::optional<stored_type> cache = {};
   /// Only with `replays_in_background`: the label of states that began with a discarded snapshot.
   std::optional<stored_type> provisional_cache = {};
+  /// The options have no policy, and the type has a cache.
+  bool has_default_snapshots = false;
   /// The options leave the snapshots to casty, but the state is not proven.
   bool lacks_default_snapshots = false;
   /// The type is hosted, and each new build discards its cache.

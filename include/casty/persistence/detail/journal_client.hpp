@@ -35,6 +35,9 @@ struct journal_use {
 [[noreturn]] void throw_other_type(const stored_type& stored, const wire::type_label& expected);
 // Throws unless `events`, the snapshot interval, is 0.
 void refuse_snapshots(std::string_view entity, std::uint64_t events);
+// The same if the state is not proven: see `state_codec::guess`.
+void refuse_unproven_snapshots(std::string_view entity, std::uint64_t events,
+                               std::string_view guess);
 void log_snapshot_failure(const logger& log, const journal_use& journal, std::string_view detail);
 
 // A snapshot that was written with another schema of the state, without an upcaster for it.
