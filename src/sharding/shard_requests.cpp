@@ -6,10 +6,12 @@
 #include <utility>
 
 #include "casty/core/detail/identified_request.hpp"
+#include "casty/runtime/detail/exception_text.hpp"
 #include "core/check.hpp"
 #include "core/errc_traits.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_deadlines.hpp"
+#include "runtime/messaging/failure_reasons.hpp"
 #include "sharding/request_identity.hpp"
 #include "sharding/type_limits.hpp"
 
@@ -42,6 +44,15 @@ bool has_key(const repeated_request& request) noexcept { return request.key.sche
 // Ordinary requests cannot use up the capacity for urgent ones.
 std::size_t limit_for(const repeated_request& request, std::size_t ordinary) noexcept {
   return request.is_urgent ? 2 * ordinary : ordinary;
+}
+
+// For the current exception, which the copy of a request has thrown. The next tick removes the
+// request, as one that gets no further attempt.
+void fail_without_copy(repeated_request& request, bool was_sent) {
+  const detail::reason_scope explained("the copy of the request has thrown: " +
+                                       detail::text_of_current_exception());
+  request.fail(was_sent ? errc::unavailable : errc::handler_failed);
+  request.is_overtaken = true;
 }
 
 }  // namespace
@@ -177,8 +188,15 @@ void shard_requests::check_invariants() const {
 
 void shard_requests::send(std::uint64_t number, open_request& sent, std::uint64_t epoch) {
   const std::uint64_t oldest = by_entity_.lower_bound({sent.request->entity(), 0})->second;
-  parcel_ptr attempt =
-      sent.request->attempt(host_.self(), {.request = number, .sender = sent.request->sender});
+  parcel_ptr attempt;
+  try {
+    attempt =
+        sent.request->attempt(host_.self(), {.request = number, .sender = sent.request->sender});
+  } catch (...) {
+    fail_without_copy(*sent.request, sent.failures != 0);
+    sent.ticks_to_wait = UINT32_MAX;
+    return;
+  }
   if (has_key(*sent.request)) {
     detail::set_identity(*attempt, sent.request->key);
   } else {

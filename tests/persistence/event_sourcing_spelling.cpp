@@ -102,8 +102,9 @@ TEST_CASE("persistence/event_sourcing: a projection still skips other types with
 
   CHECK_THROWS_WITH(read_as("a::v1::A/1{i64}"), doctest::Contains("former_names"));
   CHECK_FALSE(read_as("a::v1::A/1{i64}", spelled_by::user));
-  CHECK_FALSE(read_as("a::v2::A/1{i64,i32}"));
-  CHECK_FALSE(read_as("a::cards::A/1{i64}"));
+  CHECK_THROWS_WITH(read_as("a::v2::A/1{i64,i32}"), doctest::Contains("former_names"));
+  CHECK_THROWS_WITH(read_as("a::cards::A/1{i64}"), doctest::Contains("former_names"));
+  CHECK_FALSE(read_as("a::cards::A/1{i64,i32}"));
   CHECK_FALSE(read_as("b::A/1{i64}"));
 }
 

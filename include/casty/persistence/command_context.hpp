@@ -163,7 +163,6 @@ class actor_reminders {
       decltype(explain(detail::complaint_of_stored<Message>{}))::see();
     } else {
       wire::detail::warn_of_twin<Message>(messages_of<Protocol>{});
-      detail::note_stored<Message>();
       detail::set_reminder(detail::draft_of(*entity_), key, detail::store_message(message),
                            since_1970, interval);
     }

@@ -48,12 +48,12 @@ struct entity_options {
   duration keep_keys_for = {};
   std::uint32_t keys_max = 0;
 
-  /// The version of the event handlers. A text that you have not used before discards the default
+  /// The version of the event handlers. A text that you have not used before discards the
   /// snapshots. Unless `replays_in_background` is set, no request then sees a former state.
   ///
   /// Without this option, every new build or version of the program discards the snapshots. If a
   /// handler changes while the text stays, entities keep their former states until the walk has
-  /// corrected them. It must not be empty, and cannot be combined with a policy in `snapshots`.
+  /// corrected them. It must not be empty, and cannot be combined with `deletes_events`.
   std::optional<std::string> replay_version = {};
   /// While the walk has not replaced a discarded snapshot, the entity starts from it, if it can be
   /// read. A field that the state has gained has its default until then. Without this option, which

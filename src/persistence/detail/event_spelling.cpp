@@ -4,26 +4,20 @@
 #include <cstddef>
 #include <string>
 
+#include "wire/label_marks.hpp"
 #include "wire/spelling.hpp"
 
 namespace casty::detail {
 
 namespace {
 
-// The offset of a projection would pass a skipped event for good. But a namespace that does not
-// look like a version is seldom inline, so it only causes a warning.
-void check_skipped_twin(const wire::type_label& stored, const wire::detail::spelled_text& own) {
-  const wire::respelled_text respelled = wire::respell(own, stored.name);
-  if (respelled.is_assumed) {
-    throw error(errc::unknown_type,
-                "the event " + std::string(stored.name) +
-                    " looks like another compiler's name for " + std::string(own.text) +
-                    "; add it to casty::schema<Type>::former_names, or, if these are two types, "
-                    "set casty::schema<Type>::name to the present name");
-  }
-  if (wire::may_be_name_from_clang(own, stored.name)) {
-    wire::warn_of_skipped(own.text, stored.name);
-  }
+// The offset of a projection would pass a skipped event for good.
+[[noreturn]] void throw_other_spelling(std::string_view stored, std::string_view own) {
+  throw error(errc::unknown_type,
+              "the event " + std::string(stored) + " looks like another compiler's name for " +
+                  std::string(own) +
+                  "; add it to casty::schema<Type>::former_names, or, if these are two types, "
+                  "set casty::schema<Type>::name to the present name");
 }
 
 }  // namespace
@@ -35,9 +29,11 @@ std::optional<stored_value> respell_event(const stored_value& stored,
   const wire::type_label& label = stored.type.label();
   const std::string_view unqualified = label.name.substr(label.name.rfind(':') + 1);
   for (std::size_t at = 0; at < descriptions.size(); ++at) {
-    if (events[at].text.ends_with(unqualified) &&
-        wire::differ_only_in_namespaces(descriptions[at], label.description)) {
-      check_skipped_twin(label, events[at]);
+    const wire::detail::spelled_text& own = events[at];
+    if (own.text.ends_with(unqualified) && wire::may_be_name_from_clang(own, label.name) &&
+        wire::differ_only_in_namespaces(descriptions[at],
+                                        wire::schema_without_mark(label.description))) {
+      throw_other_spelling(label.name, own.text);
     }
   }
   // The first test spares a projection all allocations for the events of other protocols.
@@ -50,8 +46,7 @@ std::optional<stored_value> respell_event(const stored_value& stored,
   const wire::detail::spelled_text& own = *std::ranges::find_if(events, matches);
   if (wire::respell(own, label.name).is_assumed) {
     if (unknown == unknown_events::skipped) {
-      wire::warn_of_skipped(own.text, label.name);
-      return std::nullopt;
+      throw_other_spelling(label.name, own.text);
     }
     wire::warn_of_assumed(own.text, label.name);
   }

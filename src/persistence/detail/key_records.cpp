@@ -13,6 +13,7 @@
 #include "runtime/services/key_memory.hpp"
 #include "runtime/services/system_services.hpp"
 #include "wire/fixed_name.hpp"
+#include "wire/schema_tree.hpp"
 
 namespace casty::detail {
 
@@ -50,17 +51,44 @@ bool has_entity_refs(const request_scope& request) noexcept {
   return request.operations().encode_with_entities != nullptr;
 }
 
-std::uint64_t fields_with_entities(const request_scope& request, const void* message) {
+// @param fields  The hash of the first `count` fields without their entity refs.
+std::uint64_t fields_with_entities(const request_scope& request, const void* message,
+                                   std::uint64_t fields, std::size_t count) {
   wire::byte_buffer bytes;
-  request.operations().encode_with_entities(bytes, message);
-  return checksum(bytes.view(), request.key().fields);
+  request.operations().encode_with_entities(bytes, message, count);
+  return checksum(bytes.view(), fields);
 }
 
-bool has_other_fields(const key_entry& known, const request_scope& request, const void* message) {
-  if (has_entity_refs(request) && known.kind.schema == (request.key().schema ^ entity_refs_bit)) {
-    return known.fields != fields_with_entities(request, message);
+// Compares a stored key with the first `count` fields of the request, whose key would have this
+// `schema` and hash. Nothing if the stored key has another schema.
+std::optional<bool> differ(const key_entry& known, const request_scope& request,
+                           const void* message, const request_key& key, std::size_t count) {
+  if (has_entity_refs(request) && known.kind.schema == (key.schema ^ entity_refs_bit)) {
+    return known.fields != fields_with_entities(request, message, key.fields, count);
   }
-  return known.kind.schema == request.key().schema && known.fields != request.key().fields;
+  return known.kind.schema == key.schema ? std::optional(known.fields != key.fields) : std::nullopt;
+}
+
+// The message may have gained last fields since the key was stored. Its schema was then the present
+// one without these fields. After any other change, the fields cannot be compared.
+bool has_other_fields(const key_entry& known, const request_scope& request, const void* message) {
+  if (const auto found = differ(known, request, message, request.key(), all_fields)) [[likely]] {
+    return *found;
+  }
+  const std::string_view description = request.operations().description;
+  const wire::schema_tree schema(description);
+  for (std::size_t count = 1; schema.root() != nullptr && count <= schema.root()->parts.size();
+       ++count) {
+    const std::string_view last = schema.root()->parts[count - 1]->text;
+    const std::string earlier = std::string(description.begin(), last.end()) + '}';
+    const hashed_fields fields = request.operations().hash_first_fields(message, count);
+    const request_key key{.schema = fields.schema(wire::fingerprint_of_text(earlier)),
+                          .fields = fields.hash};
+    if (const auto found = differ(known, request, message, key, count)) {
+      return *found;
+    }
+  }
+  return false;
 }
 
 void append_stored_key(keys_record& record, const key_entry& known) {
@@ -135,15 +163,23 @@ bool key_records::is_half_full(key_budget budget, const message_limits& limits) 
 
 // It comes before the handler, which may move from the message.
 void key_records::note_compared_fields(const request_scope& request, const void* message) {
-  compared_fields_ =
-      has_entity_refs(request) ? fields_with_entities(request, message) : request.key().fields;
+  compared_fields_ = has_entity_refs(request)
+                         ? fields_with_entities(request, message, request.key().fields, all_fields)
+                         : request.key().fields;
 }
 
-// Fields are compared only between equal schemas, so that a message can gain a field.
 bool key_records::settle(const request_scope& request, const void* message, key_budget budget,
                          const message_limits& limits, wall_ms now) {
   const request_key& key = request.key();
   const std::optional<key_entry> found = table_.find({key.high, key.low});
+  if (!found && system_->measures.has_too_many_keys.load(std::memory_order_relaxed)) [[unlikely]] {
+    constexpr std::uint32_t retry_seconds = 60;  // idle entities free their keys meanwhile
+    refuse_key(request, message, errc::full,
+               "idempotency keys take half of the memory of the entity's node; lower "
+               "keep_keys_for, or add memory or nodes",
+               {failure_cause::key_limit, true, retry_seconds});
+    return true;
+  }
   if (!found) {
     const key_usage& used = table_.usage(budget);
     if (used.keys < limits.keys_max && charged_bytes(used) < bytes_max) {

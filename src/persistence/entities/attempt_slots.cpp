@@ -89,7 +89,7 @@ actor_ref<attempt_order> attempt_slots::take_thread() {
                                                const attempt_order& order) {
         run_attempt(*function, order, ref_access::get(ctx.self()).actor, runner);
       });
-  const own_options options{.dispatcher = dispatcher::blocking, .may_share_workers = false};
+  const own_options options{.dispatcher = dispatcher::blocking};
   return ref_access::make<attempt_order>(
       is_own_top_actor(actor_) ? spawn_own(system_of(actor_), std::move(attempting), {}, options)
                                : spawn_own_child(actor_, std::move(attempting), {}, options));

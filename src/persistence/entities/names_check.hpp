@@ -1,8 +1,10 @@
 /// @file
 /// `names_check`: compares the names of fields and enumerators with those of the stored data.
 ///
-/// Stored values have no names, so the storage keeps one record of them for each type of entities.
-/// docs/decisions/0148-stored-names.md has the reasons for these rules.
+/// A reader checks the mark in the label of each value: see wire/label_marks.hpp. But by then, the
+/// program has begun to write. So the storage also keeps one record of names for each type of
+/// entities, which lets `host` refuse in time. That record is the only check for labels without a
+/// mark. docs/decisions/0148-stored-names.md has the reasons for these rules.
 #pragma once
 
 #include <cstddef>
@@ -44,8 +46,9 @@ struct names_record {
 /// The labels of snapshots that the program must not load, each with the reason.
 using misread_snapshots = std::vector<std::pair<stored_type, std::string>>;
 
-/// A name that has moved is a **conflict**. It refuses the start only if the storage has a value
-/// with the former names, so the caller shows the labels of its values to `note_stored`.
+/// A name that has moved is a **conflict**, and so is an event that the program cannot read. It
+/// refuses the start only if the storage has such a value, so the caller shows the labels of its
+/// values to `note_stored`.
 class names_check {
  public:
   /// @param kind    Outlives this object.
@@ -79,13 +82,17 @@ class names_check {
   struct conflict {
     std::size_t position;  // in `stored_`
     std::string reason;
+    std::string reason_with_mark = {};  // empty if the mark of a value lets the program read it
+    bool is_unreadable = false;
   };
 
   void add_own(stored_role role, const wire::detail::named_value& type);
-  [[nodiscard]] std::string moved_name_in(const recorded_type& stored) const;
+  [[nodiscard]] conflict conflict_at(std::size_t position) const;
+  [[nodiscard]] bool has_new_event() const;
+  [[nodiscard]] bool reads_event(const recorded_type& stored) const;
   [[nodiscard]] bool reads_cache(const recorded_type& stored) const;
   [[nodiscard]] bool has_own_label(const recorded_type& stored) const;
-  void refuse(const conflict& found);
+  void refuse(const conflict& found, const std::string& reason);
 
   const entity_kind* kind_;
   std::vector<own_type> own_;

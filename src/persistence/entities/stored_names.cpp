@@ -139,6 +139,9 @@ void stored_names::require_same_names(const stored_type& snapshot,
 }
 
 bool stored_names::has_same_names(const entity_code& code, const stored_type& snapshot) const {
+  if (without_mark(snapshot) != snapshot) {
+    return true;  // its reader checks the mark
+  }
   if (!state_in_cache(snapshot)) {
     return std::ranges::count(snapshots_, snapshot, &misread_snapshots::value_type::first) == 0;
   }

@@ -113,8 +113,9 @@ void command_draft::check() const {
               " (reminders_max)");
   check_limit(bytes(), 0, draft_bytes_max, "bytes for its new reminders and deliveries",
               " for one command");
-  // Only this handler can shorten the outbox from which its delivery comes.
-  if (record_.marks.empty() || !records_->is_open(record_.marks.front().number)) {
+  // The handler of a delivery shortens the outbox of its sender. If it had to wait for its own
+  // outbox, two entities that send to each other could wait for ever.
+  if (record_.marks.empty()) {
     check_limit(deliveries(), records_->deliveries().size(), limits.deliveries_max,
                 "messages in the outbox", " (deliveries_max)");
     check_limit(total, records_->bytes(), limits.stored_bytes_max,

@@ -5,6 +5,7 @@
 #include <boost/container/small_vector.hpp>
 
 #include "casty/persistence/command_context.hpp"
+#include "wire/label_marks.hpp"
 
 namespace casty::detail {
 
@@ -91,7 +92,8 @@ using reader_positions = boost::container::small_vector<std::size_t, 2>;
                                            const wire::type_label& stored) {
   const auto has_fields = [&](std::size_t at) {
     const wire::type_label& label = *readers[at].label;
-    return label.version == stored.version && label.description == stored.description;
+    return label.version == stored.version &&
+           label.description == wire::schema_without_mark(stored.description);
   };
   if (std::ranges::count_if(named, has_fields) == 1) {
     return *std::ranges::find_if(named, has_fields);

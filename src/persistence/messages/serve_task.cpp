@@ -24,6 +24,14 @@ task<void> take_erasure(entity_state& state, command_batch& batch, const open_ta
   const auto& erasure = std::get<erasure_task>(posted.content);
   entity_messages& messages = state.messages();
   const message_records& records = messages.records();
+  if (const wake_host* const shard = state.log().wakes();
+      shard != nullptr && shard->hides_descendants() && !records.has_erasure(erasure.id)) {
+    posted.reply_to.tell(
+        {errc::conflict,
+         "nothing was erased, because the type has event-sourced descendants, "
+         "whose data casty cannot find; set name_prefix and descendant_separator"});
+    co_return;
+  }
   if (state.log().sequence() == 0) {  // it may still have subscriptions
     const bool has_ended = co_await messages.prepare_deletion();
     posted.reply_to.tell(has_ended

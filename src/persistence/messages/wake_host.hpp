@@ -124,6 +124,8 @@ class wake_host {
   /// @param erased_at  The sequence number of its event `casty.erased`; 0: it has no events.
   virtual void prepare_erasure(const actor_handle& entity, std::uint64_t erased_at,
                                reply_to<journal_status> done) const = 0;
+  /// See `type_storage::hides_descendants`.
+  [[nodiscard]] virtual bool hides_descendants() const noexcept = 0;
   /// A handler has committed an erasure. The shard reports the data that this does not reach.
   virtual void review_erasure(const actor_handle& entity) const = 0;
   /// The entity has no state any more, and may stop.

@@ -1,9 +1,7 @@
 #include "runtime/services/key_memory.hpp"
 
-#include <array>
 #include <atomic>
 #include <new>
-#include <set>
 
 #include "runtime/services/control_groups.hpp"
 
@@ -11,20 +9,16 @@ namespace casty::detail {
 
 namespace {
 
-// The sum over all types takes a lock, so it is only checked when a type has grown by this much.
+// The sum over all types takes a lock, so it is only checked when a type has changed by this much.
 constexpr std::int64_t key_check_bytes = std::int64_t{256} << 10U;
 
-void warn_of_key_memory(system_services& system) {
-  static constexpr std::array shares{"a quarter", "half"};
+void check_key_memory(system_services& system) {
   const key_memory used = key_memory_of(system.measures);
-  const char* const& share = used.bytes >= memory_limit() / 2 ? shares[1] : shares[0];
-  const auto is_first = [&](std::set<const void*>& logged) {
-    return logged.insert(static_cast<const void*>(&share)).second;
-  };
-  if (used.is_large() && system.measures.newer_types.change(is_first)) {
+  system.measures.has_too_many_keys = used.bytes >= memory_limit() / 2;
+  if (used.is_large() && system.measures.is_first_report("memory of keys")) {
     system.log.write(log_level::warning,
-                     std::string("idempotency keys take over ") + share +
-                         " of the memory of this node; lower keep_keys_for, or add memory or nodes",
+                     "idempotency keys take over a quarter of the memory of this node, and new "
+                     "ones are refused at half; lower keep_keys_for, or add memory or nodes",
                      {{"bytes", used.bytes},
                       {"limit_bytes", memory_limit()},
                       {"largest_type", used.largest_type}});
@@ -60,8 +54,8 @@ void count_keys(system_services& system, entity_meter& meter, std::int64_t keys,
                 std::int64_t bytes) noexcept try {
   meter.keys.fetch_add(keys, std::memory_order_relaxed);
   const std::int64_t former = meter.key_bytes.fetch_add(bytes, std::memory_order_relaxed);
-  if ((former + bytes) / key_check_bytes > former / key_check_bytes) {
-    warn_of_key_memory(system);
+  if ((former + bytes) / key_check_bytes != former / key_check_bytes) {
+    check_key_memory(system);
   }
 } catch (const std::bad_alloc&) {
   return;  // the metrics have the change

@@ -1,5 +1,5 @@
 /// @file
-/// The memory that the idempotency keys of a node take, and the warning when it becomes large.
+/// The memory that the idempotency keys of a node take, and its limit.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ struct key_memory {
 [[nodiscard]] key_memory key_memory_of(const system_measures& measures);
 
 /// Adds a change to the meter of a type. Logs a warning when the keys of the node first take a
-/// quarter of its memory, and again at half.
+/// quarter of its memory. While they take half, `has_too_many_keys` refuses new ones.
 ///
 /// @thread  Any.
 void count_keys(system_services& system, entity_meter& meter, std::int64_t keys,

@@ -236,22 +236,13 @@ step handle_shard_call(cell* /*self*/, void* slot, envelope* message) {
   return step::same;
 }
 
-void* read_sendable(const stored_message& stored, const wire::type_label& local,
+void* read_sendable(const stored_message& stored, const wire::detail::stored_labels& local,
                     void* (*make)(wire::input_archive& from)) {
-  const std::string_view description = stored.label().description;
-  const bool is_same = description == local.description;
-  std::shared_ptr<const wire::field_plan> plan;
-  if (!is_same && !wire::extends(local.description, description)) {
-    plan = wire::detail::plan_for_stored(local.description, description, nullptr);
-    if (plan == nullptr) {
-      wire::detail::throw_unreadable(stored.label(), local);
-    }
-  }
+  const wire::detail::stored_plan plan(stored.label(), local, nullptr);
   wire::input_archive archive;
-  archive.begin(stored.view(),
-                is_same ? wire::missing_fields::refused : wire::missing_fields::defaulted);
+  archive.begin(stored.view(), plan.missing);
   archive.value().is_stored = true;
-  archive.value().plan = plan.get();
+  archive.value().plan = plan.fields.get();
   return make(archive);
 }
 

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <functional>
 #include <string>
-#include <string_view>
 
 #include <doctest/doctest.h>
 
@@ -14,67 +13,15 @@
 #include "casty/simulation.hpp"
 #include "casty/testkit/test_system.hpp"
 #include "runtime/services/log_sink.hpp"
+#include "support/changed_names.hpp"
 #include "support/folder.hpp"
 #include "support/recorded_log.hpp"
 #include "support/simulated_members.hpp"
 
 namespace stored_names_test {
 
-enum class original_status : std::uint8_t { open, paid, refunded };
-enum class appended_status : std::uint8_t { open, paid, refunded, cancelled };
-enum class renamed_status : std::uint8_t { open, settled, refunded };
-enum class inserted_status : std::uint8_t { open, cancelled, paid, refunded };
-enum class exchanged_status : std::uint8_t { paid, open, refunded };
-
-template <class Status>
-struct Became {
-  Status status = {};
-};
-template <class Status>
-struct Became2 {
-  Status status = {};
-};
-struct Paid {
-  std::int64_t cents = 0;
-};
-struct PaidWithFee {
-  std::int64_t fee = 0;
-  std::int64_t cents = 0;
-};
-
-}  // namespace stored_names_test
-
-template <class Status>
-struct casty::schema<stored_names_test::Became<Status>> {
-  static constexpr std::string_view name = "Became";
-};
-template <>
-struct casty::schema<stored_names_test::Became<stored_names_test::exchanged_status>> {
-  static constexpr std::string_view name = "Became";
-  static constexpr std::uint32_t names_revision = 1;
-};
-template <class Status>
-struct casty::schema<stored_names_test::Became2<Status>> {
-  static constexpr std::string_view name = "Became";
-  static constexpr std::uint32_t version = 2;
-  static stored_names_test::Became2<Status> upcast(
-      stored_names_test::Became<stored_names_test::original_status> old) {
-    const bool is_paid = old.status == stored_names_test::original_status::paid;
-    return {is_paid ? Status::paid : Status::open};
-  }
-};
-template <>
-struct casty::schema<stored_names_test::Paid> {
-  static constexpr std::string_view name = "Paid";
-};
-template <>
-struct casty::schema<stored_names_test::PaidWithFee> {
-  static constexpr std::string_view name = "Paid";
-};
-
-namespace stored_names_test {
-
 using namespace std::chrono_literals;
+using namespace support::names;
 using doctest::Contains;
 namespace behaviors = casty::behaviors;
 namespace simulation = casty::simulation;
@@ -115,6 +62,8 @@ casty::entity_behavior<Order> original() {
 casty::entity_behavior<Order> inserted() {
   return order(Became<inserted_status>{inserted_status::paid});
 }
+casty::entity_behavior<Order> without_fee() { return order(Paid{5000}); }
+casty::entity_behavior<Order> with_fee() { return order(PaidWithFee{}); }
 
 enum class action : std::uint8_t { read, write };
 
@@ -128,7 +77,7 @@ struct LocalOrder {
     casty::testkit::test_system system(1, {.log = casty::log_level::error, .log_to = record});
     const auto actor = system.spawn(program.stored_in(journal, "17"));
     if (what == action::write) {
-      system.ask<Write>(actor).get();
+      (void)system.ask<Write>(actor).wait();
     }
     const casty::result<std::int64_t> state = system.ask<Read>(actor).wait();
     system.drain();
@@ -138,8 +87,23 @@ struct LocalOrder {
   casty::journal journal = casty::in_memory_journal();
 };
 
-TEST_CASE_FIXTURE(LocalOrder, "persistence/entities/stored_names: a moved enumerator is refused") {
+TEST_CASE_FIXTURE(LocalOrder,
+                  "persistence/entities/stored_names: a moved enumerator is converted") {
   CHECK(run(original(), action::write) == "1");
+
+  CHECK(run(inserted(), action::read) == "2");
+  CHECK(run(inserted(), action::write) == "2");
+
+  CHECK(run(original(), action::read) == "1");
+}
+
+TEST_CASE_FIXTURE(
+    LocalOrder,
+    "persistence/entities/stored_names: without a mark, a moved enumerator is refused") {
+  casty::stored_value event = casty::stored_value::of(Became{original_status::paid});
+  event.type = casty::stored_type(casty::wire::label_of<Became<original_status>>);
+  journal->persist("17", 0, {event}, casty::ignored);
+  CHECK(run(original(), action::read) == "1");
 
   for (int start = 0; start < 2; ++start) {
     const std::string refusal = run(inserted(), action::read);
@@ -151,9 +115,20 @@ TEST_CASE_FIXTURE(LocalOrder, "persistence/entities/stored_names: a moved enumer
 }
 
 TEST_CASE_FIXTURE(LocalOrder, "persistence/entities/stored_names: a moved field is refused") {
-  CHECK(run(order(Paid{5000}), action::write) == "5000");
+  CHECK(run(without_fee(), action::write) == "5000");
 
-  CHECK(run(order(PaidWithFee{}), action::read).c_str() == Contains("'cents' is field 2 of"));
+  CHECK(run(with_fee(), action::read).c_str() == Contains("'cents' is field 2 of"));
+}
+
+TEST_CASE_FIXTURE(
+    LocalOrder,
+    "persistence/entities/stored_names: a program that has replaced an event is refused") {
+  CHECK(run(original(), action::write) == "1");
+
+  const std::string refusal = run(without_fee(), action::write);
+
+  CHECK(refusal.c_str() == Contains("cannot read its stored Became"));
+  CHECK(run(original(), action::read) == "1");
 }
 
 TEST_CASE_FIXTURE(LocalOrder,
@@ -167,11 +142,11 @@ TEST_CASE_FIXTURE(LocalOrder,
 
 TEST_CASE_FIXTURE(LocalOrder,
                   "persistence/entities/stored_names: without stored values, names may move") {
-  CHECK(run(original(), action::read) == "0");
+  CHECK(run(without_fee(), action::read) == "0");
 
-  CHECK(run(inserted(), action::write) == "2");
+  CHECK(run(with_fee(), action::write) == "0");
 
-  CHECK(run(original(), action::read).c_str() == Contains("would misread"));
+  CHECK(run(without_fee(), action::read).c_str() == Contains("would misread"));
 }
 
 TEST_CASE_FIXTURE(LocalOrder, "persistence/entities/stored_names: each remedy is accepted") {
@@ -201,27 +176,28 @@ TEST_CASE("persistence/sqlite/file_notes: a node with a file refuses a moved nam
       return (has_started ? "" : "at the start: ") + std::string(refused.what());
     }
   };
-  CHECK(run(inserted(), action::read) == "0");
-  CHECK(run(original(), action::write) == "1");
+  CHECK(run(with_fee(), action::read) == "0");
+  CHECK(run(without_fee(), action::write) == "5000");
 
-  const std::string refusal = run(inserted(), action::read);
+  const std::string refusal = run(with_fee(), action::read);
 
   CHECK(refusal.starts_with("at the start"));
-  CHECK(refusal.c_str() == Contains("'orders' would misread its stored Became"));
-  CHECK(run(original(), action::read) == "1");
+  CHECK(refusal.c_str() == Contains("'orders' would misread its stored Paid"));
+  CHECK(run(original(), action::read).starts_with("at the start"));
+  CHECK(run(without_fee(), action::read) == "5000");
 }
 
-// The version "2" has inserted an enumerator.
+// The version "2" has the `second` program.
 struct OrderCluster {
   void run(const char* storage, const std::function<void(simulation::cluster&)>& scenario) {
     simulation::options options = support::three_founders(1);
     options.length = {};
     options.node.data_dir = "data";
     options.node.storage = storage;
+    options.node.awaits_import = awaits_import;
     const auto start = [this](simulation::node& node) {
       try {
-        (void)node.system().host(orders, node.version() == "2" ? inserted() : original(),
-                                 {.num_shards = 3});
+        (void)node.system().host(orders, node.version() == "2" ? second : first, {.num_shards = 3});
         node.system().started();
       } catch (const casty::error& refused) {
         refusal = refused.what();
@@ -232,15 +208,22 @@ struct OrderCluster {
       scenario(c);
     });
   }
-  static void replace(simulation::cluster& c, unsigned node, const char* version) {
+  static void replace(simulation::cluster& c, unsigned node, const char* version,
+                      bool has_new_disk = false) {
     c[node].stop();
+    if (has_new_disk) {
+      c[node].wipe_disk();
+    }
     c[node].set_version(version);
     c[node].start();
-    c.run_for(15s);
+    c.run_for(30s);
   }
 
-  support::recorded_log log;
-  std::string refusal;
+  casty::entity_behavior<Order> first = without_fee();
+  casty::entity_behavior<Order> second = with_fee();
+  bool awaits_import = false;
+  support::recorded_log log = {};
+  std::string refusal = {};
 };
 
 TEST_CASE_FIXTURE(OrderCluster,
@@ -250,10 +233,10 @@ TEST_CASE_FIXTURE(OrderCluster,
 
     replace(c, 1, "2");
 
-    CHECK(refusal.c_str() == Contains("'paid' is value 2 of"));
-    CHECK(c[0].system().ask<Read>(orders["17"]).get() == 1);
+    CHECK(refusal.c_str() == Contains("'cents' is field 2 of"));
+    CHECK(c[0].system().ask<Read>(orders["17"]).get() == 5000);
     replace(c, 1, "1");
-    CHECK(c[1].system().ask<Read>(orders["17"]).get() == 1);
+    CHECK(c[1].system().ask<Read>(orders["17"]).get() == 5000);
   });
 }
 
@@ -271,16 +254,72 @@ TEST_CASE_FIXTURE(OrderCluster,
   });
 }
 
-TEST_CASE_FIXTURE(OrderCluster, "cluster/services/member_names: members compare their names") {
-  run("sqlite:events", [this](simulation::cluster& c) {
-    CHECK(log.count("has a name at another place") == 0);
+TEST_CASE_FIXTURE(OrderCluster, "wire/label_marks: the names reach nodes with new disks") {
+  bool is_readable = false;
+  SUBCASE("a moved field") {}
+  SUBCASE("a moved enumerator") {
+    first = original();
+    second = inserted();
+    is_readable = true;
+  }
+  run("sqlite:events", [&](simulation::cluster& c) {
+    c[0].system().ask<Write>(orders["17"]).get();
 
-    replace(c, 1, "2");  // nothing is stored yet, so it starts
+    for (unsigned node = 0; node < 3; ++node) {
+      replace(c, node, "2", true);
+    }
 
-    CHECK(refusal.empty());
-    CHECK(log.count("has a name at another place") == 3);
-    CHECK(log.has_in_field("'paid' is value 2 of"));
+    const auto state = c[0].system().ask<Read>(orders["17"]).wait();
+    CHECK((is_readable ? state.value_or(0) == 2 : state.error() == casty::errc::schema_mismatch));
   });
+}
+
+TEST_CASE("wire/label_marks: the names reach the cluster that imports an archive") {
+  const support::folder files;
+  const std::string path = files.file("orders.archive");
+  OrderCluster source{.first = original()};
+  source.run("sqlite:events", [&](simulation::cluster& c) {
+    c[0].system().ask<Write>(orders["17"]).get();
+    (void)c[0].system().export_archive(path).get();
+  });
+
+  OrderCluster target{.first = inserted(), .awaits_import = true};
+  target.run("sqlite:events", [&](simulation::cluster& c) {
+    (void)c[0].system().import_archive({path}).get();
+
+    CHECK(c[0].system().ask<Read>(orders["17"]).get() == 2);
+  });
+}
+
+// Its state is the number in its last event.
+template <class Event>
+casty::behavior<Order> older_order(const casty::journal& journal, Event written) {
+  const auto apply = [](std::int64_t /*state*/, const Event& e) {
+    return static_cast<std::int64_t>(e.status);
+  };
+  const auto write = [written](const Write& m) {
+    m.reply_to.tell({});
+    return behaviors::persisted(written);
+  };
+  return behaviors::event_sourced(casty::event_sourcing{
+      .entity_id = "17",
+      .journal = journal,
+      .initial_state = std::int64_t{0},
+      .on_event = casty::on_event<Event>(apply),
+      .on_command = casty::on_command<Order>(write, [](const std::int64_t& state, const Read& m) {
+        m.reply_to.tell(state);
+        return behaviors::same;
+      })});
+}
+
+TEST_CASE("wire/label_marks: an entity of event_sourced converts a moved enumerator") {
+  casty::testkit::test_system system(1, {.log = casty::log_level::off});
+  const casty::journal journal = casty::in_memory_journal();
+  system.ask<Write>(system.spawn(older_order(journal, Became{original_status::paid}))).get();
+
+  const auto later = system.spawn(older_order(journal, Became{inserted_status::open}));
+
+  CHECK(system.ask<Read>(later).get() == 2);
 }
 
 }  // namespace

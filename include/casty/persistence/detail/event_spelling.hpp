@@ -25,8 +25,8 @@ enum class unknown_events : bool { fail, skipped };
 
 // A copy of `stored` with the name of the only one of `events` that it is another spelling of.
 //
-// A reader that skips also passes the `descriptions` of `events`. If the name is uncertain, but the
-// version and the fields agree, the function throws `casty::error` with unknown_type.
+// A reader that skips also passes the `descriptions` of `events`. If the name may be another
+// spelling, but that is not certain, the function throws `casty::error` with unknown_type.
 [[nodiscard]] std::optional<stored_value> respell_event(
     const stored_value& stored, std::span<const wire::detail::spelled_text> events,
     unknown_events unknown, std::span<const std::string_view> descriptions = {});

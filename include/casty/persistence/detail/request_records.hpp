@@ -2,6 +2,7 @@
 /// The request that an event-sourced entity handles, and how its reply is stored for a repetition.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -18,6 +19,21 @@ struct epoch_floors {
   std::uint64_t newest = 0;
 };
 
+inline constexpr std::size_t all_fields = SIZE_MAX;
+
+/// The fields of a request with an idempotency key, as an entity compares them.
+struct hashed_fields {
+  /// The `schema` of a `request_key`, for a message with this fingerprint.
+  [[nodiscard]] std::uint64_t schema(std::uint64_t fingerprint) const noexcept {
+    return (fingerprint | 1U) ^ (has_data_beside_refs ? 2U : 0U);
+  }
+
+  std::uint64_t hash;
+  /// Stored keys may have a hash without such a field. Their `schema` differs, so an entity does
+  /// not compare the hashes, and a retry of such a key still gets the stored reply.
+  bool has_data_beside_refs;
+};
+
 // The reply to a request, without its type.
 struct recorded_request : request_operations {
   /// The ask that waits for the reply.
@@ -29,8 +45,11 @@ struct recorded_request : request_operations {
   // The name of the request, for the record of its key.
   std::string_view name;
   bool (*is_titled)(std::string_view name);
-  /// Encodes the request with its `entity_ref`s, but without other refs. Null if it has none.
-  void (*encode_with_entities)(wire::byte_buffer& to, const void* request);
+  std::string_view description;
+  hashed_fields (*hash_first_fields)(const void* request, std::size_t count);
+  /// Encodes the first fields with their `entity_ref`s, but without other refs. Null if the request
+  /// has none.
+  void (*encode_with_entities)(wire::byte_buffer& to, const void* request, std::size_t count);
 };
 
 /// The request that an actor handles, while this object exists.

@@ -36,24 +36,11 @@ struct stored_message {
 
 [[nodiscard]] stored_message stored_message_of(const wire::type_label& label, byte_view bytes);
 
-/// Before `main`, it adds the name of a message that this program can store.
-[[nodiscard]] bool note_stored_message(std::string_view name);
-[[nodiscard]] bool is_stored_message(std::string_view name);
-
-template <class Message>
-inline const bool is_noted_as_stored = detail::note_stored_message(wire::label_of<Message>.name);
-
-/// For a reminder, a delivery or a call.
-template <class Message>
-void note_stored() noexcept {
-  (void)&is_noted_as_stored<Message>;
-}
-
 template <class Message>
 [[nodiscard]] stored_message store_message(const Message& message) {
   wire::byte_buffer bytes;
   wire::detail::encode_with(bytes, message, wire::detail::origin::storage);
-  return detail::stored_message_of(wire::label_of<Message>, bytes.view());
+  return detail::stored_message_of(wire::detail::labels_of<Message>().titled, bytes.view());
 }
 
 /// The reply of an entity to a task. Nodes exchange it, so new fields come last.

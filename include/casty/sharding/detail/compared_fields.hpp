@@ -7,6 +7,8 @@
 /// Includes cereal.
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string_view>
 #include <tuple>
@@ -14,6 +16,7 @@
 #include <variant>
 #include <vector>
 
+#include "casty/persistence/detail/request_records.hpp"
 #include "casty/wire/codec.hpp"
 #include "casty/wire/detail/sorted_tables.hpp"
 
@@ -86,7 +89,33 @@ void encode_without_refs(wire::byte_buffer& to, const Type& value) {
   }
 }
 
-using entity_ref_encoder = void (*)(wire::byte_buffer& to, const void* request);
+[[nodiscard]] std::uint64_t hash_of_fields(byte_view fields);
+
+/// Hashes the first `count` fields of a request, for its key. The hash ignores refs, and the order
+/// of hash tables.
+template <class Message>
+[[nodiscard]] hashed_fields hash_first_fields(const void* request, std::size_t count) {
+  wire::byte_buffer bytes;
+  const wire::detail::sorted_tables sorted;
+  bool has_data_beside_refs = false;
+  std::size_t position = 0;
+  const auto encode = [&]<class Field>(const Field& field) {
+    if (position++ >= count) {
+      return;
+    }
+    if constexpr (wire::serializable<Field>) {
+      wire::encode_stored(bytes, field);
+    } else if constexpr (!has_only_refs<Field>) {
+      const std::size_t earlier_size = bytes.size();
+      detail::encode_without_refs(bytes, field);
+      has_data_beside_refs = has_data_beside_refs || bytes.size() != earlier_size;
+    }
+  };
+  wire::for_each_member(*static_cast<const Message*>(request), encode);
+  return {detail::hash_of_fields(bytes.view()), has_data_beside_refs};
+}
+
+using entity_ref_encoder = void (*)(wire::byte_buffer& to, const void* request, std::size_t count);
 
 /// Null if the request has no `entity_ref`.
 template <class Message>
@@ -94,9 +123,14 @@ template <class Message>
   if constexpr (wire::description_of<Message>.find("entity<") == std::string_view::npos) {
     return nullptr;
   } else {
-    return [](wire::byte_buffer& to, const void* request) {
+    return [](wire::byte_buffer& to, const void* request, std::size_t count) {
       const wire::detail::sorted_tables sorted;
-      detail::encode_without_refs<true>(to, *static_cast<const Message*>(request));
+      std::size_t position = 0;
+      wire::for_each_member(*static_cast<const Message*>(request), [&](const auto& field) {
+        if (position++ < count) {
+          detail::encode_without_refs<true>(to, field);
+        }
+      });
     };
   }
 }

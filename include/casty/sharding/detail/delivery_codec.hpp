@@ -76,7 +76,6 @@ struct delivery_writer {
 
   template <class Message, class... Fields>
   [[nodiscard]] static stored_message store(Fields&&... fields) {
-    detail::note_stored<Message>();
     if constexpr (std::is_same_v<meta::type_list<Message>,
                                  meta::type_list<std::remove_cvref_t<Fields>...>>) {
       return detail::store_message(fields...);
@@ -96,7 +95,8 @@ struct delivery_writer {
 };
 
 /// Like `wire::decode_stored`, with the decoder that the message has for other nodes.
-[[nodiscard]] void* read_sendable(const stored_message& stored, const wire::type_label& local,
+[[nodiscard]] void* read_sendable(const stored_message& stored,
+                                  const wire::detail::stored_labels& local,
                                   void* (*make)(wire::input_archive& from));
 
 template <class Message>
@@ -109,7 +109,8 @@ template <class Message>
   if constexpr (wire::upcasted<Message> && wire::serializable<Message>) {
     return detail::read_storable<Message>(stored);
   } else {
-    return detail::read_sendable(stored, wire::label_of<Message>, &make_sendable<Message>);
+    return detail::read_sendable(stored, wire::detail::labels_of<Message>(),
+                                 &make_sendable<Message>);
   }
 }
 

@@ -50,7 +50,10 @@ struct request_reply {
     return reply_access::ask_of(reply_to_in(request));
   }
   static stored_value reply_in(ask_state* completed_ask) {
-    return stored_value::of(detail::stored_reply<reply_type>(completed_ask));
+    static const stored_type whole(wire::detail::labels_of<reply_type>().whole);
+    stored_value stored = stored_value::of(detail::stored_reply<reply_type>(completed_ask));
+    stored.type = whole;
+    return stored;
   }
   static void reply(const void* request, const stored_value& stored) {
     bool has_skipped = false;  // the record keeps its bytes
@@ -67,6 +70,8 @@ struct request_reply {
                                                &reply,
                                                wire::detail::label_name_of<Message>,
                                                &wire::is_titled<Message>,
+                                               wire::description_of<Message>,
+                                               &detail::hash_first_fields<Message>,
                                                entity_ref_encoder_of<Message>()};
 };
 

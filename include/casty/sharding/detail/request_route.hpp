@@ -15,7 +15,6 @@
 #include "casty/sharding/detail/compared_fields.hpp"
 #include "casty/sharding/detail/entity_ask.hpp"
 #include "casty/sharding/detail/typed_request.hpp"
-#include "casty/wire/detail/sorted_tables.hpp"
 
 namespace casty {
 
@@ -71,29 +70,14 @@ void start_named_request(system_services* system, const named_type& type,
 ///
 /// @throws  `casty::error` with bad_argument unless `key` has 1 to 255 bytes.
 [[nodiscard]] request_key key_of_caller(std::string_view key);
-[[nodiscard]] std::uint64_t hash_of_fields(byte_view fields);
 
-/// Completes a key. The hash ignores refs, and the order of hash tables.
-///
-/// A message with data beside the refs of a field gets another `schema`, because its stored keys
-/// may have a hash without that field. An entity compares the hashes only between equal schemas, so
-/// a retry of such a key still gets the stored reply.
+/// Completes a key with the schema and the hash of its request.
 template <class Message>
 [[nodiscard]] request_key with_fields(request_key key, const Message& request) {
-  wire::byte_buffer bytes;
-  const wire::detail::sorted_tables sorted;
-  bool has_data_beside_refs = false;
-  wire::for_each_member(request, [&]<class Field>(const Field& field) {
-    if constexpr (wire::serializable<Field>) {
-      wire::encode_stored(bytes, field);
-    } else if constexpr (!has_only_refs<Field>) {
-      const std::size_t earlier_size = bytes.size();
-      detail::encode_without_refs(bytes, field);
-      has_data_beside_refs = has_data_beside_refs || bytes.size() != earlier_size;
-    }
-  });
-  key.schema = (wire::fingerprint_of<Message> | 1U) ^ (has_data_beside_refs ? 2U : 0U);
-  key.fields = detail::hash_of_fields(bytes.view());
+  const hashed_fields fields =
+      detail::hash_first_fields<Message>(__builtin_addressof(request), all_fields);
+  key.schema = fields.schema(wire::fingerprint_of<Message>);
+  key.fields = fields.hash;
   return key;
 }
 
