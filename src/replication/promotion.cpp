@@ -162,8 +162,8 @@ promotion_step promotion::decide_in_set(const std::vector<store_id>& in_sync) {
   const bool are_opening = doubts_set && context_->view->users_without_store != 0;
   const bool is_alone = copies.size() == 1 && in_sync.size() > 1;
   // The floor may have fallen during the wait, but only `recover` accepts a loss.
-  const bool has_floor =
-      context_->copies_min() > 1 || (context_->was_doubled && context_->wants_floor);
+  const bool has_floor = context_->copies_min() > 1 ||
+                         (context_->wants_floor && (context_->was_doubled || context_->is_durable));
   if (is_alone && has_floor) {
     if (std::optional<promotion_step> step = wait_for_second(in_sync)) {
       return *step;
@@ -353,6 +353,13 @@ std::vector<store_id> promotion::all_stores() const {
   return stores;
 }
 
+// The floor rises only with the third host, so it does not protect a type that the others lack.
+bool promotion::lacks_second_host() const noexcept {
+  constexpr std::uint32_t members_that_survive_a_loss = 3;
+  return context_->is_durable && context_->wants_floor && context_->view->stores.size() == 1 &&
+         context_->view->possible_hosts >= members_that_survive_a_loss;
+}
+
 promotion_step promotion::decide_without_set() {
   if (const std::vector<store_id> missing = ask(all_stores()); !missing.empty()) {
     return {.reason = "the owner waits for the state of " + context_->names_of(missing)};
@@ -381,6 +388,11 @@ promotion_step promotion::decide_without_set() {
     return *step;
   }
   const candidate best = best_of(copies, rank_of_copy);
+  if (list.version == 0 && is_blank(*best.copy) && lacks_second_host()) {
+    return {.reason =
+                "only this node hosts the new type, so the loss of its disk would lose "
+                "acknowledged events; host the type on another member, or set serves_alone"};
+  }
   if (!has_all_confirmed(*best.copy, copies) && !context_->is_durable) {
     return {.next = accept_loss, .reason = "all copies lack confirmed events"};
   }

@@ -82,6 +82,7 @@ class promotion {
   [[nodiscard]] promotion_step wait_for_host(const std::string& address,
                                              const std::string& reason) const;
   [[nodiscard]] bool has_answered(const cluster::listed_host& host) const;
+  [[nodiscard]] bool lacks_second_host() const noexcept;
   [[nodiscard]] shown_list newest_list() const;
 
   stream_context* context_;

@@ -51,6 +51,10 @@ TEST_CASE("observe/findings: the metrics of keys follow recovery, expiry and pas
 
 TEST_CASE("observe/findings: keys of all types that take a quarter of the memory are reported") {
   till_cluster t;
+  t.options = support::three_founders(1, 1);
+  t.options.length = {};
+  t.options.node.seed_nodes.resize(1);
+  t.options.node.storage = "sqlite:events";
   t.run([&](cluster& c) {
     casty::actor_system& node = c[0].system();
     casty::detail::system_services& system = *casty::detail::services_of(node);
@@ -71,10 +75,12 @@ TEST_CASE("observe/findings: keys of all types that take a quarter of the memory
     count_keys(system, *larger, 0, 30 * percent);
     c.run_for(1s);
     CHECK(t.log.count("keys take over a quarter") == 1);
-    CHECK(t.log.count("keys take over half") == 1);
+    const auto book = [&] { return node.ask<Book>(tills["a"].once_for("k"), Order{}).wait(); };
+    CHECK(fails_with(book(), errc::full, "half of the memory"));
 
     count_keys(system, *larger, 0, -54 * percent);
     CHECK(finding_of(node, "key_memory").text.empty());
+    CHECK(book().has_value());
   });
 }
 

@@ -18,9 +18,11 @@ casty::cluster_options founders() { return support::three_founders(1).node; }
 void restart_with_late_file(spawned_lists& lists) {
   (*lists.c)[1].system().started();
   (*lists.c)[2].system().started();
+  lists.seen.program.replication.serves_alone = true;
   lists.spawn({0});
   REQUIRE(lists.append(0, 1).empty());
   lists.kill({0, 1, 2});
+  lists.seen.program.replication.serves_alone = false;
   (*lists.c)[0].start();
   lists.spawn({1, 2});
 }
@@ -66,9 +68,27 @@ TEST_CASE("replication/promotion: a late file replaces a history that has no eve
   });
 }
 
+TEST_CASE("replication/promotion: one of two files does not begin alone, as it may be outdated") {
+  with_spawned_lists(2, with_outside_log(), [](spawned_lists& lists) {
+    lists.spawn({0, 1});
+    const simulation::disk_image older = (*lists.c)[0].save_disk();
+    REQUIRE(lists.append(0, 1).empty());
+    lists.kill({0, 1});
+    (*lists.c)[0].restore_disk(older);
+    lists.spawn({0});
+    lists.wait(120);
+    CHECK_FALSE(lists.read(0));
+
+    lists.spawn({1});
+
+    CHECK(*lists.read(0) == numbers{1});
+  });
+}
+
 // After its wait, the copy raises the epochs. So its promotion begins a second time.
 TEST_CASE("replication/promotion: a lone copy waits only once for the absent one") {
   with_spawned_lists(2, with_outside_log(), [](spawned_lists& lists) {
+    lists.seen.program.replication.serves_alone = true;
     lists.spawn({0, 1});
     REQUIRE(lists.append(0, 1).empty());
     lists.kill({0, 1});

@@ -52,8 +52,9 @@ std::function<int(const std::string&)> spawn_tallies(simulation::node& node, int
   const casty::journal file = node.journal("tallies.db");
   const casty::journal own = other_file == nullptr ? file : node.journal(other_file);
   const auto tallies = node.system().spawn(
-      behaviors::sharded([=](const std::string& id) { return tally(id, own, depth); },
-                         {.num_shards = 1, .journal = file, .replication = {.replicas = 2}}),
+      behaviors::sharded(
+          [=](const std::string& id) { return tally(id, own, depth); },
+          {.num_shards = 1, .journal = file, .replication = {.replicas = 2, .serves_alone = true}}),
       "tallies");
   return [tallies, &node](const std::string& id) {
     const auto reply = node.system().ask<Count>(tallies[id]).within(duration::seconds(30)).wait();

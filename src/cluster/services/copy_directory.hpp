@@ -40,6 +40,8 @@ struct copy_view {
   std::map<member_id, std::string> users = {};  // of the type, with their addresses
   /// Members that are up, use the type and could host it, but have no open store.
   std::uint32_t users_without_store = 0;
+  /// Members that could host the type, whether they use it or not.
+  std::uint32_t possible_hosts = 0;
   /// Empty while the cluster has no stores of the type, or defines it differently.
   std::vector<shard_copies> shards = {};
   /// The log index at which the view was made. Another index alone causes no new view.

@@ -33,6 +33,7 @@ copy_view head_of_view(const cluster_state& state, member_id self, const std::st
   for (const auto& [id, each] : agreed.members) {
     const bool is_user = uses_type(state.get().shards, name, id);
     view.members.push_back(each.node.address);
+    view.possible_hosts += roles_can_host(each.node.roles, role) ? 1U : 0U;
     if (is_user) {
       view.users[id] = each.node.address;
     }

@@ -105,12 +105,6 @@ bool node_shards::is_member(std::uint64_t member) {
   return std::ranges::binary_search(*members_, member);
 }
 
-std::uint32_t node_shards::num_shards_in_use(const std::string& type) {
-  const std::lock_guard lock(mutex_);
-  const auto found = definitions_.find(type);
-  return found == definitions_.end() ? 0 : found->second.num_shards;
-}
-
 std::optional<bool> node_shards::is_in_memory(const std::string& type) {
   const std::lock_guard lock(mutex_);
   return types_in_memory_ ? std::optional(types_in_memory_->contains(type)) : std::nullopt;
@@ -190,7 +184,6 @@ void node_shards::publish(const std::string& type, journal_record record) {
 
 void node_shards::record_changed(member_id writer, const std::string& key,
                                  const std::string* value) {
-  names_.record_changed(writer, key, value);
   if (key == awaits_import_key) {
     if (value == nullptr) {
       awaiting_import_.erase(writer);
@@ -268,8 +261,7 @@ void node_shards::report_obstacles() {
 std::vector<spawned_type> node_shards::spawned_types() const {
   return transformed(types_, [this](const auto& each) {
     const auto& [name, type] = each;
-    return spawned_type{name, type.table_obstacle, transport_.now() - type.changed_at,
-                        lone_copies_.has_one_copy(name)};
+    return spawned_type{name, type.table_obstacle, transport_.now() - type.changed_at};
   });
 }
 
@@ -364,7 +356,6 @@ void node_shards::state_changed(const cluster_state& state, member_id self) {
   for (auto& [name, type] : types_) {
     update(state, name, type);
     find_table_obstacle(state, name, type);
-    lone_copies_.update(state, self_, type.options);
   }
   report_obstacles();
 }
@@ -495,7 +486,6 @@ void node_shards::begin_batch() {
 }
 
 void node_shards::member_ended(const member_ending& ending) {
-  lone_copies_.clear();
   waiting_moves_.clear();
   awaiting_import_.clear();
   is_import_awaited_ = false;

@@ -19,8 +19,6 @@
 #include "casty/cluster/detail/shard_directory.hpp"
 #include "casty/runtime/log.hpp"
 #include "cluster/services/hosted_types.hpp"
-#include "cluster/services/lone_copies.hpp"
-#include "cluster/services/member_names.hpp"
 #include "cluster/services/node_copies.hpp"
 #include "cluster/services/node_journals.hpp"
 #include "cluster/services/shard_allocator.hpp"
@@ -46,7 +44,6 @@ struct spawned_type {
   std::string name;
   std::string table_obstacle;  // if not empty, no shard serves this node
   duration unchanged_for;      // since an obstacle has appeared, or an owner has changed
-  bool has_one_copy = false;   // for some time, although other members could keep copies
 };
 
 /// @thread  The network's, except for the functions of `shard_directory`.
@@ -95,10 +92,6 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
                          is_hosted ? std::optional<std::string>("") : std::nullopt);
     });
   }
-  /// See `member_names`.
-  void publish_names(const std::string& type, std::shared_ptr<const observe::known_names> names) {
-    transport_.post([this, type, names = std::move(names)] { names_.publish(type, names); });
-  }
   /// Whether the cluster keeps the copies of a type in memory. Nothing before this node has joined.
   [[nodiscard]] std::optional<bool> is_in_memory(const std::string& type);
   /// The time that a hand-off of this type may wait for a backlog. It is the maximum unless this
@@ -116,8 +109,6 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   [[nodiscard]] std::vector<std::string> type_names();
   /// Calls `done` on the network's thread, with all types of the cluster.
   void survey(std::function<void(placed_types)> done);
-  /// 0 if no member uses the type.
-  [[nodiscard]] std::uint32_t num_shards_in_use(const std::string& type);
 
   [[nodiscard]] std::vector<spawned_type> spawned_types() const;
   [[nodiscard]] const shard_strategies& strategies() const noexcept { return strategies_; }
@@ -191,8 +182,6 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   std::string store_failure_;
   std::map<std::string, open_type> types_;
   shard_strategies strategies_;
-  member_names names_{log_, host_};
-  lone_copies lone_copies_{log_, transport_};
   std::uint64_t last_change_ = 0;  // the index of the newest command
 
   using shard_key = std::pair<std::string, std::uint32_t>;  // the type and the number

@@ -301,7 +301,7 @@ TEST_CASE("sharding/storage/read_model: a projection logs the type of event that
   CHECK(skipped.c_str() == Contains("Entry"));
 }
 
-TEST_CASE("cluster/services/lone_copies: a type that only one of three members hosts is reported") {
+TEST_CASE("replication/promotion: among three members, a new type waits for its second host") {
   till_cluster t;
   t.program = [&t](casty::simulation::node& node) {
     if (node.number() == 0 || node.version() == "2") {
@@ -309,21 +309,16 @@ TEST_CASE("cluster/services/lone_copies: a type that only one of three members h
     }
   };
   t.run([&](cluster& c) {
-    const auto has_finding = [&c] {
-      return support::admin_request(c, 0, "findings").find("one_copy") != std::string::npos;
-    };
-    c.run_for(30s);
-    CHECK(t.log.count("only this node hosts a type") == 0);
-
-    c.run_for(60s);
-    CHECK(t.log.count("only this node hosts a type") == 1);
-    CHECK(has_finding());
+    const auto book = [&c] { return c[0].system().ask<Book>(tills["a"], Order{}).wait(); };
+    CHECK_FALSE(book().has_value());
+    CHECK(t.log.has_in_field("host the type on another member, or set serves_alone"));
 
     c[1].stop();
     c[1].set_version("2");
     c[1].start();
     c.run_for(20s);
-    CHECK_FALSE(has_finding());
+
+    CHECK(book().has_value());
   });
 }
 
