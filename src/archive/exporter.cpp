@@ -447,11 +447,17 @@ task<void> resume_shards(part_client& client) {
            client.services().shards.find(type) != nullptr;
   });
   co_await describing;
+  // After a final export of a paused cluster, only a second command ends the import's pause.
+  bool was_closed = false;
+  auto reading = parts.change_statuses([&](std::size_t /*part*/, const part_status& status) {
+    was_closed = was_closed || status.is_closed;
+  });
+  co_await reading;
   auto opening = parts.change_and_notify([&](std::size_t /*part*/, part_status& status) {
     refuse_other_export(client, status);
     status.export_id = 0;
+    status.is_paused = status.is_paused && was_closed;
     status.is_closed = false;
-    status.is_paused = false;
   });
   co_await opening;
 }

@@ -110,8 +110,7 @@ std::shared_ptr<ddata::client_port> open_object(clustered_actor_system& node,
                                                               {.num_shards = options.num_shards,
                                                                .role = options.role,
                                                                .journal = store,
-                                                               .replication = options.replication},
-                                                              distributed_options().num_shards);
+                                                               .replication = options.replication});
   const std::uint32_t num_shards = type.placement.num_shards;
   replication_options replication = options.replication;
   if (type.replication) {
@@ -191,8 +190,7 @@ void check_same(const ddata::port_settings& open, const distributed_options& opt
       (is_in_memory(options) ? !open.is_in_memory
                              : open.journal.lock().get() != &**options.journal)) {
     option = "journal";
-  } else if (options.num_shards != distributed_options().num_shards &&
-             options.num_shards != open.num_shards) {
+  } else if (options.num_shards && *options.num_shards != open.num_shards) {
     option = "num_shards";
   } else if (differs(replication.replicas, open.replication.replicas) ||
              differs(replication.min_acks, open.replication.min_acks) ||

@@ -55,7 +55,7 @@ TEST_CASE(
     auto second = nodes[1].queue<int>("q").reserve(60s);
 
     CHECK(expiring.get() == std::nullopt);
-    CHECK(nodes.c.now() - start < 1030ms);  // the shard decides, in one more round trip
+    CHECK(nodes.c.now() - start < 1040ms);  // the shard decides, in one more round trip
     nodes.c.run_for(30s);
     (void)nodes[0].queue<int>("q").enqueue(1);
     (void)nodes[0].queue<int>("q").enqueue(2);

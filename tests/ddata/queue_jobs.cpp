@@ -208,7 +208,7 @@ TEST_CASE("ddata/queue: impossible options are named, and change nothing") {
     CHECK(has(failure_of(job.nack(casty::duration::max())), "delay must have an end"));
     CHECK(has(failure_of(job.extend()), "no reserve_for"));
 
-    CHECK(job.attempt() == 0);
+    CHECK(job.attempt() == 1);
     CHECK(job.ack().get());
     CHECK_FALSE(queue.destroy().get());
   });

@@ -37,7 +37,7 @@ struct modeled_run : drawn_run {
     using enum data_settings::medium;
     program.store = one_of({memory, files, database});
     if (one_of({true, true, false})) {
-      program.options = {};
+      program.options = {.num_shards = 16};
       options.node.profile = casty::cluster_profile::standard;
     }
     const model_limits jobs{.count = one_of({2U, 3U, 4U}),

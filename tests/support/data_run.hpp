@@ -77,7 +77,8 @@ class checked_run {
 
   /// The node that owns the shard of a counter, queue, lock or barrier.
   [[nodiscard]] unsigned owner_of(const std::string& name) {
-    const std::uint32_t shard = casty::ddata::home_of(name, seen.program.options.num_shards);
+    const std::uint32_t shard =
+        casty::ddata::home_of(name, seen.program.options.num_shards.value());
     const std::string status = admin_request(c, running_nodes().front(), "status");
     for (unsigned node = 0; node < c.size(); ++node) {
       const std::size_t owner =

@@ -27,9 +27,9 @@ struct distributed_options {
   /// A SQLite file or memory keeps this node's copies. PostgreSQL, or a journal of your own, is
   /// shared by all nodes, and has no replicas. Empty: the node's `storage`, or else memory.
   std::optional<casty::journal> journal = {};
-  /// From 1 to 4,096; it cannot change while data exists. Fewer shards give larger batches. A shard
-  /// should stay below 64 MB.
-  std::uint32_t num_shards = 16;
+  /// From 1 to 4,096, and 16 by default; it cannot change while data exists. Fewer shards give
+  /// larger batches. A shard refuses new data when it has 64 MB.
+  std::optional<std::uint32_t> num_shards = {};
   /// As for entities, but with 2 replicas by default, and at least 1.
   replication_options replication = {};
   /// Only members with this role keep data; the others use it. Empty: all.
@@ -80,7 +80,7 @@ struct structure_options {
   /// A reservation ends after this time, unless `reservation::extend` renews it.
   duration reserve_for = {};
   /// An element moves to `distributed_queue::failed` after so many reservations without `ack`.
-  std::uint32_t attempts_max = 0;
+  std::uint32_t attempts_max = 25;
 };
 
 struct enqueue_options {

@@ -35,8 +35,8 @@ class reservation {
 
   [[nodiscard]] Element& value() noexcept { return value_; }
   [[nodiscard]] const Element& value() const noexcept { return value_; }
-  /// 1 for the first reservation of the element. Only a handle with `reserve_for` or `attempts_max`
-  /// counts them; for other handles, it is 0.
+  /// 1 for the first reservation of the element. It is 0 for a handle that has neither
+  /// `reserve_for` nor `attempts_max`.
   [[nodiscard]] std::uint32_t attempt() const noexcept { return attempt_; }
 
   /// Removes the element for good. False if the reservation had ended: another consumer may get it.

@@ -136,7 +136,8 @@ std::string encode(ddata::operation& made, const data_arguments& arguments) {
             .bytes();
   } else if (made.code == op_code::compare_and_set) {
     made.ends_batch = bytes.expects_tables();
-    const std::string label = made.ends_batch ? ddata::encoded_label(*target.values->label) : "";
+    const std::string label =
+        made.ends_batch ? ddata::encoded_label(target.values->stored().whole) : "";
     made.bytes = ddata::comparison_fields{.key = bytes.key(),
                                           .has_expected = arguments.expected != nullptr,
                                           .has_desired = has_value,
@@ -219,7 +220,8 @@ std::shared_ptr<ddata::grant_owner> data_handle::new_owner() const {
 data_handle data_handle::failed() const {
   const structure_options options{.timeout = structure_->timeout,
                                   .drops_unknown_fields = structure_->drops_unknown_fields,
-                                  .reserve_for = structure_->reserve_for};
+                                  .reserve_for = structure_->reserve_for,
+                                  .attempts_max = 0};
   return {structure_->port,
           {data_kind::failed_queue, name(), &options, nullptr, structure_->values}};
 }

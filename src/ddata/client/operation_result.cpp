@@ -50,7 +50,7 @@ bool compares_again(operation& sent) {
   if (!fields.expected_label.empty()) {
     return false;
   }
-  const std::string label = encoded_label(*sent.target->values->label);
+  const std::string label = encoded_label(sent.target->values->stored().whole);
   fields.expected_label = label;
   sent.bytes.replace(sent.bytes.size() - body.size(), body.size(), fields.bytes());
   return true;

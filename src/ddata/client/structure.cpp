@@ -55,9 +55,11 @@ void check_definition(const detail::data_definition& definition, const std::stri
             "has " + std::to_string(options.party.size()) + " bytes; the limit is 256");
   refuse_if(definition.kind == data_kind::semaphore && definition.permits == 0, "permits",
             "is 0; a semaphore needs at least one");
+  const bool has_own_attempts_max =
+      options.attempts_max != 0 && options.attempts_max != structure_options().attempts_max;
   const char* const of_queues = options.capacity != 0               ? "capacity"
                                 : options.reserve_for != duration() ? "reserve_for"
-                                : options.attempts_max != 0         ? "attempts_max"
+                                : has_own_attempts_max              ? "attempts_max"
                                                                     : nullptr;
   refuse_if(of_queues != nullptr && definition.kind != data_kind::queue &&
                 definition.kind != data_kind::failed_queue,
@@ -103,7 +105,7 @@ structure::structure(std::shared_ptr<client_port> client, const detail::data_def
   check_definition(defined, subject);
   id = static_cast<char>(defined.kind) + std::string(defined.name);
   home = home_of(defined.name, num_shards);
-  const std::string label = values == nullptr ? "" : encoded_label(*values->label);
+  const std::string label = values == nullptr ? "" : encoded_label(values->stored().whole);
   selection_fields selected{id, label};
   if (keys != nullptr) {
     parts = parts_of(defined.options->shards, num_shards);

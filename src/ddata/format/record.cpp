@@ -3,6 +3,7 @@
 #include <array>
 
 #include "casty/core/error.hpp"
+#include "wire/label_marks.hpp"
 
 namespace casty::ddata {
 
@@ -107,13 +108,19 @@ record record_reader::next() {
   return read;
 }
 
+// Release 0.7 compares the `key` with the name of its type, so a name with a mark is in `other`.
 std::string encoded_label(const wire::type_label& label) {
-  return encoded({.number = label.version, .key = label.name, .value = label.description});
+  const std::string_view name = wire::name_without_mark(label.name);
+  return encoded({.number = label.version,
+                  .key = name,
+                  .value = label.description,
+                  .other = name == label.name ? std::string_view() : label.name});
 }
 
 wire::type_label label_in(std::string_view bytes) {
   const record read = record_reader(bytes).next();
-  return {read.key, static_cast<std::uint32_t>(read.number), read.value};
+  return {read.other.empty() ? read.key : read.other, static_cast<std::uint32_t>(read.number),
+          read.value};
 }
 
 }  // namespace casty::ddata

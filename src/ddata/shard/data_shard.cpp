@@ -16,6 +16,7 @@
 #include "ddata/shard/shard_layout.hpp"
 #include "ddata/shard/shard_log.hpp"
 #include "persistence/log/entity_log.hpp"
+#include "persistence/messages/wake_host.hpp"
 #include "persistence/storage_host.hpp"
 #include "runtime/messaging/limited_log.hpp"
 #include "runtime/services/system_services.hpp"
@@ -385,8 +386,12 @@ class data_shard {
   }
 
   void apply(const session_id& session, data_request& request) {
-    const batch_view batch{session, request.number, request.open_from, request.notices_seen,
-                           request.operations};
+    const batch_view batch{.session = session,
+                           .number = request.number,
+                           .open_from = request.open_from,
+                           .notices_seen = request.notices_seen,
+                           .operations = request.operations,
+                           .is_paused = events_.wakes() != nullptr && events_.wakes()->is_paused()};
     std::string replies;
     try {
       bool is_in_order = false;

@@ -6,6 +6,7 @@
 #include "runtime/services/system_services.hpp"
 #include "sharding/entity_places.hpp"
 #include "sharding/wake/task_parcel.hpp"
+#include "wire/label_marks.hpp"
 
 namespace casty::ddata {
 
@@ -14,7 +15,9 @@ namespace {
 // No entity can read a message with a damaged label, so it becomes a gap.
 detail::stored_message message_with_label(std::string_view label) {
   try {
-    return detail::stored_message_of(label_in(label), {});
+    wire::type_label sent = label_in(label);
+    sent.name = wire::name_without_mark(sent.name);  // the entity may run on release 0.7
+    return detail::stored_message_of(sent, {});
   } catch (const error&) {
     return {};
   }

@@ -2,6 +2,8 @@
 
 #include <string_view>
 
+#include "wire/label_marks.hpp"
+
 namespace casty::ddata {
 
 namespace {
@@ -21,7 +23,7 @@ bool refuse_lost_fields(std::string_view stored_label, std::string_view own_labe
     }
     reply_with(replies, errc::schema_mismatch,
                "the stored value has unknown fields, which only drops_unknown_fields replaces: " +
-                   std::string(former.description));
+                   wire::schema_without_mark(former.description));
   } catch (const error&) {
     reply_with(replies, errc::corrupt, "the label of the stored or the new value is damaged");
   }

@@ -1,5 +1,6 @@
 #include "ddata/shard/shard_state.hpp"
 
+#include <optional>
 #include <utility>
 
 namespace casty::ddata {
@@ -47,6 +48,28 @@ batch_content check_operations(std::string_view operations) {
   return found;
 }
 
+struct refusal {
+  errc failure;
+  std::string_view reason;
+};
+
+// The reasons are not a part of the stored state, so a replay never refuses.
+std::optional<refusal> refusal_of(const batch_view& batch, const record& operation,
+                                  std::uint64_t data_bytes) {
+  const auto code = static_cast<op_code>(operation.code);
+  if (batch.is_paused && code == op_code::take) {
+    return refusal{errc::unavailable,
+                   "an import has paused the queues; casty cluster resume starts them"};
+  }
+  if (!batch.is_replayed && data_bytes >= shard_state::data_bytes_max &&
+      (code == op_code::put || code == op_code::enqueue ||
+       (code == op_code::compare_and_set && comparison_fields::from(operation).has_desired))) {
+    return refusal{errc::full,
+                   "its shard has 64 MB of data; remove some, or choose a higher num_shards"};
+  }
+  return std::nullopt;
+}
+
 void append_session(std::string& to, change_code code, const session_id& session) {
   append(to, {code_of(code), session.cluster_id, session.member});
 }
@@ -62,6 +85,11 @@ std::string shard_state::run(const batch_view& batch, std::string& replies) {
   };
   std::string stored;
   std::string_view rest = batch.operations;  // behind the part in `stored`
+  const auto store_instead = [&](std::string_view operation, const std::string& replacement) {
+    const auto offset = static_cast<std::size_t>(operation.data() - rest.data());
+    stored.append(rest.substr(0, offset)).append(replacement);
+    rest.remove_prefix(offset + operation.size());
+  };
   selection_fields selection;
   terms_fields next_terms;
   keys_.select(selection);
@@ -74,6 +102,12 @@ std::string shard_state::run(const batch_view& batch, std::string& replies) {
       next_terms = terms_fields::from(operation);
     } else if (replies.size() >= reply_bytes_max) {
       reply_with(replies, reply_code::again);
+    } else if (const auto refused = refusal_of(batch, operation, data_bytes())) [[unlikely]] {
+      // The stored operation changes nothing and fails, because the structure does not have it.
+      reply_with(replies, refused->failure, refused->reason);
+      const bool has_keys = kind_in(selection.id) < data_kind::queue;
+      store_instead(reader.last_bytes(),
+                    encoded({.code = code_of(has_keys ? op_code::fail_first : op_code::put)}));
     } else if (operation.code >= code_of(op_code::publish) ||
                kind_in(selection.id) == data_kind::topic) {
       apply_to_feed(batch.session, selection, operation, replies);
@@ -81,9 +115,7 @@ std::string shard_state::run(const batch_view& batch, std::string& replies) {
       keys_.apply(operation, terms, replies);
     } else if (is_too_late(operation)) {
       reply_with(replies, reply_code::done, code_of(claim_state::unknown));
-      const auto offset = static_cast<std::size_t>(reader.last_bytes().data() - rest.data());
-      stored.append(rest.substr(0, offset)).append(end_fields().bytes(op_code::end));
-      rest.remove_prefix(offset + reader.last_bytes().size());
+      store_instead(reader.last_bytes(), end_fields().bytes(op_code::end));
     } else {
       claims_.apply(batch.session, selection, operation, terms, replies);
       if (!batch.is_replayed) {

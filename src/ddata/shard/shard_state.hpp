@@ -24,6 +24,7 @@ struct batch_view {
   std::uint64_t notices_seen = 0;  ///< the ticket of the last notice that the client has
   std::string_view operations = {};
   bool is_replayed = false;
+  bool is_paused = false;  ///< by an import, so queues give out no elements
 };
 
 /// The time of a shard is a stored change, so that a replay needs no clock.
@@ -40,6 +41,10 @@ struct session_state {
 
 class shard_state {
  public:
+  /// A larger shard takes no new data, because each move and each checkpoint would pause it for
+  /// long.
+  static constexpr std::uint64_t data_bytes_max = 64'000'000;
+
   shard_state() = default;
   shard_state(const shard_state&) = delete;
   shard_state& operator=(const shard_state&) = delete;

@@ -8,7 +8,7 @@ namespace casty::sharding {
 
 void pause_before_opening(const storage_layout& layout, part_status& status) noexcept {
   const bool opens = status.is_importing || (!status.is_released && !layout.is_in_memory);
-  status.is_paused = status.is_paused || (opens && !layout.is_data);
+  status.is_paused = status.is_paused || opens;
 }
 
 void report_pause(const type_storage& type) {
@@ -20,8 +20,8 @@ void report_pause(const type_storage& type) {
   }
   if (is_paused) {
     type.node().log().warning(
-        "an import has paused reminders, deliveries, calls and projections; casty cluster resume "
-        "starts them",
+        "an import has paused reminders, deliveries, calls, projections and queues; casty cluster "
+        "resume starts them",
         {{"type", type.layout().type}});
   } else {
     type.node().log().info("this node has no paused shards any more",

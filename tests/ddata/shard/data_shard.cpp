@@ -7,9 +7,11 @@
 
 #include "casty/config/load.hpp"
 #include "support/admin_request.hpp"
+#include "support/changed_names.hpp"
 #include "support/data_cluster.hpp"
 #include "support/data_machine.hpp"
 #include "support/data_older_copy.hpp"
+#include "support/folder.hpp"
 #include "support/partial_copy.hpp"
 #include "support/recorded_log.hpp"
 
@@ -101,21 +103,118 @@ TEST_CASE("ddata/shard/data_shard: a gap without an accepted loss is an error") 
   CHECK(log.count("partial copy") == 0);
 }
 
-TEST_CASE("ddata/distributed: stored data keeps the default num_shards against the configuration") {
-  support::recorded_log log;
-  simulation::options options = log.with(support::data_nodes(1));
+TEST_CASE("ddata/distributed: num_shards of the code wins, also if it is the default") {
+  simulation::options options = support::data_nodes(1);
   options.node.config = casty::parse_config("defaults.sharding.num_shards = 3");
   const auto scenario = [](data_cluster& nodes) {
-    simulation::cluster& c = nodes.c;
-    (void)support::stream_client(c[0].system(), c[0].journal("kept.db"), "kept", 16).describe();
+    casty::clustered_actor_system& node = nodes.c[0].system();
+    (void)node.distributed({.name = "chosen", .num_shards = 16});
+    (void)node.distributed({.name = "configured"});
 
-    CHECK(open_counter(c, 16).increment().get() == 1);
-    (void)c[0].system().distributed({.name = "new"});
-    CHECK_NOTHROW((void)c[0].system().distributed({.name = "explicit", .num_shards = 100}));
+    CHECK_THROWS((void)node.distributed({.name = "chosen", .num_shards = 3}));
+    CHECK_NOTHROW((void)node.distributed({.name = "configured", .num_shards = 3}));
   };
   support::with_data(scenario, support::open_in_memory, options);
-  CHECK(log.count("num_shards of the configuration is ignored") == 1);
-  CHECK(log.count("num_shards of the configuration applies") == 1);
+}
+
+TEST_CASE("ddata/shard/shard_state: a full shard refuses new data, also after a restart") {
+  simulation::options options = support::data_nodes(1);
+  options.node.storage = "sqlite:events";
+  const auto open = [](simulation::node& node) {
+    casty::distributed_data data = node.system().distributed({.num_shards = 1});
+    node.system().started();
+    return data;
+  };
+  const auto scenario = [](data_cluster& nodes) {
+    const auto files = [&] { return nodes[0].map<int, std::string>("files"); };
+    const auto jobs = [&] { return nodes[0].queue<int>("jobs"); };
+    const std::string megabyte(1'000'000, 'x');
+    for (int key = 0; key < 64; ++key) {
+      (void)files().put(key, megabyte).get();
+    }
+
+    CHECK(files().put(64, megabyte).wait().error() == casty::errc::full);
+    CHECK(support::has(support::failure_of(jobs().enqueue(1)), "64 MB"));
+    CHECK(files().erase(0).get());
+    (void)jobs().enqueue(2).get();
+    nodes.c[0].kill();
+    nodes.c[0].start();
+
+    CHECK(files().size().get() == 63);
+    CHECK(jobs().size().get() == 1);
+  };
+  support::with_data(scenario, open, options);
+}
+
+TEST_CASE("ddata/queue: by default, a job that always fails makes way for the next one") {
+  const auto scenario = [](data_cluster& nodes) {
+    const auto jobs = nodes[0].queue<int>("jobs");
+    (void)jobs.enqueue(1).get();
+    (void)jobs.enqueue(2).get();
+
+    for (int attempt = 0; attempt < 25; ++attempt) {
+      const auto job = support::reserved(jobs.reserve());
+      CHECK(job.value() == 1);
+      (void)job.nack().get();
+    }
+
+    CHECK(jobs.dequeue().get() == 2);
+    CHECK(jobs.failed().peek().get() == 1);
+  };
+  support::with_data(scenario, support::open_in_memory, support::data_nodes(1));
+}
+
+TEST_CASE("ddata/format/record: a stored value keeps its enumerator, with and without a struct") {
+  using namespace support::names;
+  const auto scenario = [](data_cluster& nodes) {
+    const casty::distributed_data& data = nodes[0];
+    (void)data.map<int, original_status>("statuses").put(1, original_status::paid).get();
+    (void)data.queue<Became<original_status>>("news").enqueue({original_status::paid}).get();
+    (void)data.map<int, Paid>("payments").put(1, Paid{5}).get();
+    const auto statuses = data.map<int, inserted_status>("statuses");
+
+    CHECK(statuses.get(1).get() == inserted_status::paid);
+    CHECK_FALSE(
+        statuses.compare_and_set(1, inserted_status::cancelled, inserted_status::open).get());
+    CHECK(statuses.compare_and_set(1, inserted_status::paid, inserted_status::open).get());
+    CHECK(data.queue<Became<inserted_status>>("news").dequeue().get().value().status ==
+          inserted_status::paid);
+    CHECK(data.map<int, PaidWithFee>("payments").get(1).wait().error() ==
+          casty::errc::schema_mismatch);
+  };
+  support::with_data(scenario, support::open_in_memory, support::data_nodes(1));
+}
+
+TEST_CASE("ddata/shard/data_shard: a paused import gives out no jobs until the last resume") {
+  const support::folder files;
+  const std::string path = files.file("jobs.archive");
+  simulation::options options = support::data_nodes(1);
+  options.node.storage = "sqlite:events";
+  const auto open = [](simulation::node& node) {
+    casty::distributed_data data = node.system().distributed({.num_shards = 2});
+    node.system().started();
+    return data;
+  };
+  const auto save = [&](data_cluster& nodes) {
+    (void)nodes[0].queue<int>("jobs").enqueue(7).get();
+    (void)nodes.c[0].system().export_archive(path).get();
+  };
+  const auto restore = [&](data_cluster& nodes) {
+    casty::clustered_actor_system& node = nodes.c[0].system();
+    const auto jobs = nodes[0].queue<int>("jobs");
+    (void)node.import_archive({path}, {.is_paused = true}).get();
+
+    CHECK(support::has(support::failure_of(jobs.dequeue()), "casty cluster resume"));
+    CHECK(jobs.peek().get() == 7);
+    (void)node.export_archive(files.file("final.archive"), {.is_final = true}).get();
+    (void)node.resume_after_export().get();
+    CHECK(support::has(support::failure_of(jobs.dequeue()), "casty cluster resume"));
+    (void)node.resume_after_export().get();
+    CHECK(jobs.dequeue().get() == 7);
+  };
+  support::with_data(save, open, options);
+  options.node.awaits_import = true;
+  support::with_data(restore, open, options);
 }
 
 TEST_CASE("ddata/client/client: batches that wait for a slow link are not sent again") {

@@ -86,6 +86,7 @@ struct data_codec {
   void (*recode)(wire::byte_buffer& to, const wire::type_label& stored, byte_view bytes,
                  bool skips_fields);
   wire::detail::spelling spelled = {};
+  const wire::detail::stored_labels& (*stored)() = nullptr;
 };
 
 struct data_arguments {

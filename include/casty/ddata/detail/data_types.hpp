@@ -110,7 +110,7 @@ template <class Value>
         [](wire::byte_buffer& to, const wire::type_label& stored, byte_view bytes, bool skips) {
           wire::encode(to, detail::decode_value<Value>(stored, bytes, skips));
         },
-        wire::detail::spelling_of<Value>};
+        wire::detail::spelling_of<Value>, &wire::detail::labels_of<Value>};
     return &codec;
   } else {
     decltype(explain(wire::detail::stored_flaw<Value>{}))::see();
