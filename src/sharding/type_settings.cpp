@@ -12,7 +12,6 @@
 #include "core/reject_if.hpp"
 #include "persistence/admission.hpp"
 #include "runtime/services/system_services.hpp"
-#include "sharding/shard_count.hpp"
 #include "sharding/storage/storage_layout.hpp"
 
 namespace casty::sharding {
@@ -22,9 +21,11 @@ namespace {
 constexpr std::uint32_t default_replicas = 2;  // of hosted types and distributed data
 constexpr std::uint32_t default_threads = 16;
 constexpr std::uint32_t threads_max = 1024;
-constexpr duration hosted_wait_max = duration::seconds(2);
+constexpr std::uint32_t default_shards = 100;
+constexpr std::uint32_t default_data_shards = 16;
+constexpr duration default_wait_max = duration::seconds(2);
 constexpr std::uint32_t hosted_waking_max = 64;
-constexpr std::uint32_t hosted_running_max = 100'000;
+constexpr std::uint32_t default_running_max = 100'000;
 constexpr double default_walk_share = 0.1;
 
 // The parts of the configuration that apply to one type.
@@ -62,14 +63,6 @@ bool can_keep_replicas(const std::optional<journal>& store) {
   return store && detail::journal_access::streams_of(*store) != nullptr;
 }
 
-std::uint32_t num_shards_of(clustered_actor_system& node, const type_config& config,
-                            const sharding_options& code, std::uint32_t built_in) {
-  const std::uint32_t configured = config.merged.sharding.num_shards.value_or(built_in);
-  return code.num_shards != built_in || configured == built_in
-             ? code.num_shards
-             : configured_num_shards(node, config.type, built_in, configured, code.journal);
-}
-
 // These options have the same meaning in `entity_options` and `sharding_options`.
 template <class Options>
 detail::message_limits message_limits_of(const type_config& config, const Options& code) {
@@ -90,26 +83,31 @@ detail::message_limits message_limits_of(const type_config& config, const Option
 }
 
 // A zero in the code turns a limit off.
-chosen_limits limits_of(const type_config& config, const entity_options& code) {
+template <class Options>
+chosen_limits common_limits_of(const type_config& config, const Options& code,
+                               std::uint32_t running_max) {
   const sharding_settings& file = config.merged.sharding;
   return {.skips_late = code.skips_late.value_or(file.skips_late.value_or(true)),
-          .wait_max = code.wait_max.value_or(seconds_or(file.wait_max_seconds, hosted_wait_max)),
-          .waking_max = code.waking_max.value_or(file.waking_max.value_or(hosted_waking_max)),
-          .running_max = code.running_max.value_or(file.running_max.value_or(hosted_running_max)),
+          .wait_max = code.wait_max.value_or(seconds_or(file.wait_max_seconds, default_wait_max)),
+          .running_max = code.running_max.value_or(file.running_max.value_or(running_max)),
           .messages = message_limits_of(config, code)};
 }
 
-// A zero in the code leaves the limit to the configuration.
+chosen_limits limits_of(const type_config& config, const entity_options& code) {
+  chosen_limits limits = common_limits_of(config, code, default_running_max);
+  limits.waking_max =
+      code.waking_max.value_or(config.merged.sharding.waking_max.value_or(hosted_waking_max));
+  return limits;
+}
+
+// An entity without events would lose its state if it had to stop for another one.
 chosen_limits limits_of(const type_config& config, const sharding_options& code) {
-  const sharding_settings& file = config.merged.sharding;
-  config.refuse_if(code.running_max != 0 && code.remember_in, "running_max",
+  config.refuse_if(code.running_max.value_or(0) != 0 && code.remember_in, "running_max",
                    "would stop entities that remember_in keeps running; remove one option");
-  return {.skips_late = code.skips_late || file.skips_late.value_or(false),
-          .wait_max =
-              code.wait_max != duration() ? code.wait_max : seconds_or(file.wait_max_seconds, {}),
-          .waking_max = code.waking_max != 0 ? code.waking_max : file.waking_max.value_or(0),
-          .running_max = code.running_max != 0 ? code.running_max : file.running_max.value_or(0),
-          .messages = message_limits_of(config, code)};
+  chosen_limits limits = common_limits_of(config, code, code.journal ? default_running_max : 0);
+  limits.waking_max =
+      code.waking_max != 0 ? code.waking_max : config.merged.sharding.waking_max.value_or(0);
+  return limits;
 }
 
 spawn_settings spawn_settings_of(const type_config& config, const sharding_options& code) {
@@ -136,19 +134,26 @@ spawn_settings spawn_settings_of(const type_config& config, const sharding_optio
           .id_may_set_dispatcher = !own.dispatcher};
 }
 
-// Explicit snapshots outlast every version, so a repaired handler would silently have no effect.
-// `[defaults]` is meant only for the other types.
+// A snapshot that replaces its events outlasts every version, so a repaired handler would silently
+// have no effect. `[defaults]` is meant only for the other types.
+void require_caches(const type_config& config, const entity_options& code, const char* option) {
+  config.refuse_if(code.snapshots && code.snapshots->deletes_events, option,
+                   "applies only to snapshots whose events exist, but the type has deletes_events; "
+                   "remove one of them");
+}
+
 std::optional<std::string> replay_version_of(const type_config& config,
                                              const entity_options& code) {
   const auto& own = code.replay_version ? code.replay_version : config.entry.replay_version;
   config.refuse_if(own && own->empty(), "replay_version", "is empty; use a text such as \"1\"");
-  config.refuse_if(own && code.snapshots && code.snapshots->events != 0, "replay_version",
-                   "applies only to default snapshots, but the type has the option snapshots; "
-                   "remove one of them");
+  if (own) {
+    require_caches(config, code, "replay_version");
+  }
   return own ? own : config.defaults.replay_version;
 }
 
-// As above, `[defaults]` does not apply to a type with a policy, nor does it contradict the type.
+// As above, `[defaults]` does not apply to a type that deletes events, nor does it contradict the
+// type.
 void choose_walk(type_settings& settings, const type_config& config, const entity_options& code) {
   settings.walk_share =
       code.walk_share.value_or(config.merged.walk_share.value_or(default_walk_share));
@@ -157,16 +162,16 @@ void choose_walk(type_settings& settings, const type_config& config, const entit
       "walk_share", "must be from 0 to 1");
   const std::optional<bool>& own =
       code.replays_in_background ? code.replays_in_background : config.entry.replays_in_background;
-  config.refuse_if(own == true && code.snapshots, "replays_in_background",
-                   "applies only to default snapshots, but the type has the option snapshots; "
-                   "remove one of them");
+  if (own == true) {
+    require_caches(config, code, "replays_in_background");
+  }
   config.refuse_if(own == true && settings.walk_share == 0, "replays_in_background",
                    "needs the walk, but walk_share is 0; remove one of them");
   settings.replays_in_background =
       settings.walk_share != 0 && own.value_or(config.defaults.replays_in_background == true);
 }
 
-// Applies the rules that all forms share. The caller has chosen `num_shards` and the limits.
+// Applies the rules that all forms share. The caller has chosen the limits.
 type_settings settings_of_form(type_form form, const type_config& config,
                                const sharding_options& code, const chosen_limits& limits) {
   config.refuse_if(limits.wait_max < duration(), "wait_max", "is negative; use 0 for no limit");
@@ -174,7 +179,9 @@ type_settings settings_of_form(type_form form, const type_config& config,
   type_settings settings{
       .form = form,
       .placement = {.name = config.type,
-                    .num_shards = code.num_shards,
+                    .num_shards =
+                        code.num_shards.value_or(config.merged.sharding.num_shards.value_or(
+                            form == type_form::data ? default_data_shards : default_shards)),
                     .role = code.role,
                     .strategy = code.strategy,
                     .pinned_to = code.pinned_to},
@@ -220,8 +227,7 @@ type_settings resolve(clustered_actor_system& node, std::string_view type,
                       const entity_options& code) {
   const type_config config(node, type);
   sharding_options common;
-  common.num_shards =
-      code.num_shards.value_or(config.merged.sharding.num_shards.value_or(common.num_shards));
+  common.num_shards = code.num_shards;
   common.role = code.role;
   common.passivate_after = code.passivate_after;
   common.mailbox = code.mailbox;
@@ -264,9 +270,7 @@ type_settings resolve(clustered_actor_system& node, std::string_view type,
   config.refuse_if(config.entry.replays_in_background.has_value(), "replays_in_background",
                    only_hosted);
   config.refuse_if(config.entry.walk_share.has_value(), "walk_share", only_hosted);
-  sharding_options common = code;
-  common.num_shards = num_shards_of(node, config, code, sharding_options().num_shards);
-  return settings_of_form(type_form::sharded, config, common, limits_of(config, code));
+  return settings_of_form(type_form::sharded, config, code, limits_of(config, code));
 }
 
 type_settings resolve_singleton(clustered_actor_system& node, std::string_view type,
@@ -278,7 +282,7 @@ type_settings resolve_singleton(clustered_actor_system& node, std::string_view t
 }
 
 type_settings resolve_data(clustered_actor_system& node, std::string_view type,
-                           sharding_options code, std::uint32_t default_shards) {
+                           sharding_options code) {
   const type_config config(node, type);
   if (can_keep_replicas(code.journal)) {
     const std::uint32_t of_defaults = config.defaults.replication.replicas.value_or(0);
@@ -289,7 +293,6 @@ type_settings resolve_data(clustered_actor_system& node, std::string_view type,
                      "is 0, but data in memory or SQLite moves with its copies; set 1 or more, "
                      "which also works on a single node");
   }
-  code.num_shards = num_shards_of(node, config, code, default_shards);
   code.passivate_after = {};
   code.mailbox = {};
   code.dispatcher = dispatcher::shared;

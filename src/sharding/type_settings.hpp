@@ -66,9 +66,8 @@ struct type_settings {
                                     const sharding_options& code);
 [[nodiscard]] type_settings resolve_singleton(clustered_actor_system& node, std::string_view type,
                                               sharding_options code);
-/// @param default_shards  The default of `distributed_options::num_shards`.
 [[nodiscard]] type_settings resolve_data(clustered_actor_system& node, std::string_view type,
-                                         sharding_options code, std::uint32_t default_shards);
+                                         sharding_options code);
 /// @param definition  The type as the members have opened it.
 [[nodiscard]] type_settings resolve_for_client(clustered_actor_system& client,
                                                std::string_view type,

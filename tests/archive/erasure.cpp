@@ -40,7 +40,10 @@ struct Shop {
                                     .remember_in = journal,
                                     .journal = journal,
                                     .name_prefix = "shop/",
-                                    .descendant_separator = "#"};
+                                    .descendant_separator = separator};
+    if (separator.empty()) {
+      options.name_prefix.reset();
+    }
     if (kind == storage::pinned) {
       options.pinned_to = {simulation::address_of(2)};
     } else if (kind != storage::shared) {
@@ -133,6 +136,7 @@ struct Shop {
 
   const bank* nodes = nullptr;
   unsigned caller = 0;
+  std::string separator = "#";
   std::map<unsigned, casty::sharded_ref<Customer>> refs;
   std::optional<casty::actor_ref<Customer>> child;
   std::string started;
@@ -141,10 +145,11 @@ struct Shop {
 
 void with_shop(std::initializer_list<storage> kinds,
                const std::function<void(Shop&, simulation::cluster&)>& scenario,
-               std::uint64_t seed = 2) {
+               std::uint64_t seed = 2, const char* separator = "#") {
   for (const storage kind : kinds) {
     CAPTURE(static_cast<int>(kind));
     Shop shop;
+    shop.separator = separator;
     const auto start = [&](simulation::node& node, const casty::journal& journal) {
       shop.start(node, journal, kind);
     };
@@ -316,6 +321,18 @@ TEST_CASE("archive/erasure: nothing is erased while a descendant has data") {
     CHECK(shop["parent"].erase().get());
     CHECK_FALSE(shop.stores_secret("parent"));
   });
+}
+
+TEST_CASE("archive/erasure: nothing is erased while descendants cannot be found") {
+  const auto scenario = [](Shop& shop, simulation::cluster& /*c*/) {
+    shop.caller = shop.owner();
+    shop.note("parent", "secret");
+    (void)shop.node().ask<Note>(shop.child.value(), "secret").get();
+
+    check_failure(shop["parent"].erase(), "set name_prefix and descendant_separator");
+    CHECK(shop.notes_of("parent") == notes{"secret"});
+  };
+  with_shop({storage::shared, storage::replicated}, scenario, 2, "");
 }
 
 TEST_CASE("archive/erasure: a history that is set aside fails the erasure until it is discarded") {

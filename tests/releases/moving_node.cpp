@@ -58,8 +58,12 @@ std::vector<std::string> values_of(const std::vector<std::string>& words, const 
   return values;
 }
 
+std::uint32_t num_shards_of(const std::vector<std::string>& words) {
+  return static_cast<std::uint32_t>(std::stoul(words.at(2)));
+}
+
 casty::sharding_options options_of(const std::vector<std::string>& words) {
-  casty::sharding_options options{.num_shards = static_cast<std::uint32_t>(std::stoul(words.at(2))),
+  casty::sharding_options options{.num_shards = num_shards_of(words),
                                   .pinned_to = values_of(words, "pinned=")};
 #ifdef CASTY_HAS_POSTGRES
   if (words.back() == "concurrent") {
@@ -78,6 +82,7 @@ class program {
  public:
   explicit program(const std::vector<std::string>& words)
       : options_(options_of(words)),
+        num_shards_(num_shards_of(words)),
         is_replicated_(options_.pinned_to.empty() && !words[1].starts_with("host=")),
         node_(casty::load_config(words[0])),
         accounts_(spawn_type("accounts", false)),
@@ -90,7 +95,7 @@ class program {
       data_.emplace(
           name, node_.distributed({.name = name,
                                    .journal = name == "memory" ? std::nullopt : options_.journal,
-                                   .num_shards = options_.num_shards}));
+                                   .num_shards = num_shards_}));
       commands_.emplace(name, data_.at(name));
     }
     node_.started();
@@ -158,7 +163,7 @@ class program {
 
   std::string history() {
     std::string line;
-    for (std::uint32_t shard = 0; shard < (is_replicated_ ? options_.num_shards : 1); ++shard) {
+    for (std::uint32_t shard = 0; shard < (is_replicated_ ? num_shards_ : 1); ++shard) {
       line += events_in(is_replicated_ ? accounts_.events_of(shard) : options_.journal.value());
     }
     return line;
@@ -213,6 +218,7 @@ class program {
   std::mutex mutex_;
   std::string started_;
   casty::sharding_options options_;
+  std::uint32_t num_shards_;
   bool is_replicated_;
   casty::clustered_actor_system node_;
   casty::sharded_ref<bank::Account> accounts_;

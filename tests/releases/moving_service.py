@@ -65,6 +65,7 @@ class Service:
                 "system.name": name,
                 "system.workers": 1,
                 "cluster.host": host,
+                "cluster.secret": "both releases have this secret",
                 "cluster.port": int(address.split(":")[1]),
                 **({"cluster.awaits_import": True} if awaits_import else {}),
                 **{f"cluster.log.{key}": value for key, value in (log or {}).items()},

@@ -46,6 +46,7 @@ TEST_CASE("sharding/late_asks: a burst that ends in time loses nothing") {
 
 TEST_CASE("sharding/late_asks: impatient callers do not harm patient ones") {
   service s;
+  s.options.skips_late.reset();
   s.configuration = "[actors.desks.sharding]\nskips_late = true";
   (void)s.run(1, [&](cluster& c) {
     s.desk("0").tell(Told{s.numbered({.work_ms = 7000})});

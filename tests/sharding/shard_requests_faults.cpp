@@ -144,9 +144,11 @@ void start(simulation::node& node, State& state, casty::snapshot_policy snapshot
   const auto make = [=, &connection = *state.connections.back()](const std::string& id) {
     return account(id, std::make_shared<support::slow_journal>(connection), snapshots);
   };
+  // The journal is often so slow that the type would refuse requests.
+  const casty::sharding_options options{
+      .num_shards = accounts, .skips_late = false, .wait_max = duration()};
   state.accounts.insert_or_assign(
-      node.number(),
-      node.system().spawn(behaviors::sharded(make, {.num_shards = accounts}), "accounts"));
+      node.number(), node.system().spawn(behaviors::sharded(make, options), "accounts"));
   node.system().event_stream().subscribe(
       [&state, self = process{node.number(), node.starts()}](const casty::removed_from_cluster&) {
         state.removed.insert(self);

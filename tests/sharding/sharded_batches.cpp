@@ -90,8 +90,10 @@ void open_tills(simulation::node& node, State& state, const casty::journal& jour
     ++state.starts;
     return till(id, journal, snapshots);
   };
+  // Requests must wait behind a held write.
+  const casty::sharding_options options{.skips_late = false, .wait_max = duration()};
   state.tills.insert_or_assign(node.number(),
-                               node.system().spawn(behaviors::sharded(make), "tills"));
+                               node.system().spawn(behaviors::sharded(make, options), "tills"));
 }
 
 void open_held_tills(simulation::node& node, State& state) {

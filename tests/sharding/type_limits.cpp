@@ -20,12 +20,13 @@ using simulation::cluster;
 
 // Runs the scenario with the option in the code, and then with its key.
 template <class Value>
-void with_limit(Value casty::sharding_options::* option, std::type_identity_t<Value> value,
+void with_limit(Value casty::sharding_options::* option, const std::type_identity_t<Value>& value,
                 const std::string& key, void (*scenario)(service&, cluster&)) {
   for (const bool is_configured : {false, true}) {
     CAPTURE(is_configured);
     service s;
     if (is_configured) {
+      s.options.*option = {};
       s.configuration = "[actors.desks.sharding]\n" + key;
     } else {
       s.options.*option = value;
@@ -133,6 +134,19 @@ TEST_CASE("sharding/type_limits: a sender that refuses asks outlives bugs, a kil
       CHECK(later.share_of_replies({}) == 1);
     });
   }
+}
+
+TEST_CASE("sharding/type_limits: a type of behaviors::sharded refuses asks by default") {
+  service s;
+  s.options = {.num_shards = 6};
+  (void)s.run(1, [&](cluster& c) {
+    s.desk("0").tell(Told{s.numbered({.work_ms = 4000})});
+    auto first = s.system().ask<Call>(s.desk("0"), Job{});
+    c.run_for(2500ms);
+
+    CHECK(s.system().ask<Call>(s.desk("0"), Job{}).wait().error() == errc::overloaded);
+    CHECK(std::move(first).get());
+  });
 }
 
 TEST_CASE("sharding/type_limits: a blocked entity collects only wait_max of asks") {

@@ -70,9 +70,9 @@ TEST_CASE("sharding/type_settings: a singleton has one shard and one thread, and
 
 TEST_CASE("sharding/type_settings: distributed data takes its shards and copies, but no limits") {
   with_configured_node([](clustered_actor_system& node) {
-    const sharding_options code{.num_shards = 16, .journal = node.storage()};
+    const sharding_options code{.journal = node.storage()};
 
-    const sharding::type_settings settings = sharding::resolve_data(node, "tuned", code, 16);
+    const sharding::type_settings settings = sharding::resolve_data(node, "tuned", code);
 
     CHECK(settings.placement.num_shards == 7);
     CHECK((settings.replication && settings.replication->rules.replicas == 3));

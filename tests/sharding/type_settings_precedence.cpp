@@ -244,7 +244,7 @@ TEST_CASE("sharding/type_settings: each option of a hosted type has its preceden
 
 TEST_CASE("sharding/type_settings: each option of behaviors::sharded has its precedence") {
   const std::vector<row> table{
-      {"num_shards", 100, 4, 5, 6, 5},
+      {"num_shards", 100, 4, 5, 6, 100},
       {"prefix_bytes", none, none, none, 2, 0},
       {"checks_prefix", 0, 0, 0, 0, 0},
       {"expects_events", 0, 0, 1, 1, 0},
@@ -255,10 +255,10 @@ TEST_CASE("sharding/type_settings: each option of behaviors::sharded has its pre
       {"drops_oldest", 0, 1, 1, 0, 0},
       {"has_pool", 0, 1, 0, 1, 0},
       {"max_restarts", none, none, 21, 31, 21},
-      {"skips_late", 0, 0, 1, 1, 1},
-      {"wait_max", 0, 12, 22, 32, 22},
+      {"skips_late", 1, 0, 1, 1, 0},
+      {"wait_max", 2, 12, 22, 32, 0},
       {"waking_max", 0, 13, 23, 33, 23},
-      {"running_max", 0, 14, 24, 34, 24},
+      {"running_max", 100'000, 14, 24, 34, 0},
       {"reminders_max", 1000, 15, 25, 35, 25},
       {"deliveries_max", 10'000, 16, 26, 36, 26},
       {"stored_bytes_max", 16'777'216, 1700, 2700, 3700, 2700},

@@ -127,7 +127,9 @@ inline bool uses_host = false;
 /// The last node is a client.
 class service : public observations {
  public:
-  casty::sharding_options options = {.num_shards = 6};
+  /// A scenario turns on the limits that it tests.
+  casty::sharding_options options = {
+      .num_shards = 6, .skips_late = false, .wait_max = casty::duration(), .running_max = 0};
   storage kept_in = storage::replicas;
   unsigned members = 3;  ///< those after the third are down at first
   unsigned workers = 2;

@@ -43,7 +43,8 @@ casty::sharded_ref<Wallet> open_wallets(simulation::node& node, const run_settin
   using bookings = std::vector<Booked>;
   const casty::journal journal =
       chosen.replicates_wallets ? node.journal("wallets.db") : node.shared_journal("wallets");
-  casty::sharding_options options{.num_shards = 3, .journal = journal};
+  casty::sharding_options options{
+      .num_shards = 3, .journal = journal, .skips_late = false, .wait_max = casty::duration()};
   if (chosen.replicates_wallets) {
     options.replication.replicas = 2;
   }

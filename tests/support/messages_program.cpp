@@ -323,7 +323,9 @@ casty::sharding_options options_of(const settings& chosen, const casty::journal&
   casty::sharding_options options{.num_shards = chosen.num_shards,
                                   .passivate_after = chosen.passivate_after,
                                   .mailbox = {.capacity = chosen.mailbox_capacity},
-                                  .journal = journal};
+                                  .journal = journal,
+                                  .skips_late = false,
+                                  .wait_max = casty::duration()};
   if (chosen.remembers) {
     options.remember_in = journal;
   }

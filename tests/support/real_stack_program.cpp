@@ -155,7 +155,9 @@ void start_program(simulation::node& node, history& seen, const entity_options& 
   note_events(system.event_stream(), seen);
   const casty::journal journal = node.shared_journal("database");
   const casty::sharding_options usual{.num_shards = options.num_shards,
-                                      .passivate_after = options.passivate_after};
+                                      .passivate_after = options.passivate_after,
+                                      .skips_late = false,
+                                      .wait_max = casty::duration()};
   casty::sharding_options stored = usual;
   if (options.names_journal) {
     stored.journal = journal;

@@ -130,7 +130,9 @@ void start_program(simulation::node& node, history& seen) {
   const casty::sharding_options options{.num_shards = chosen.num_shards,
                                         .passivate_after = chosen.passivate_after,
                                         .journal = journal,
-                                        .replication = chosen.replication};
+                                        .replication = chosen.replication,
+                                        .skips_late = false,
+                                        .wait_max = casty::duration()};
   seen.lists.insert_or_assign(
       node.number(), chosen.is_hosted
                          ? host_lists(node, options, seen)

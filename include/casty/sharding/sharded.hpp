@@ -28,8 +28,9 @@ namespace casty {
 /// `pinned_to`, and the same journals. `[actors.TYPE]` in the configuration provides `mailbox`,
 /// `supervision`, `dispatcher`, `threads`, `num_shards` and `replication` if they are not set here.
 struct sharding_options {
-  /// Entities are grouped into shards, which move between members as a whole. From 1 to 4,096.
-  std::uint32_t num_shards = 100;
+  /// Entities are grouped into shards, which move between members as a whole. From 1 to 4,096,
+  /// and 100 by default.
+  std::optional<std::uint32_t> num_shards = {};
   /// Only members with this role run entities; the others send messages to them. Empty: all.
   std::string role = {};
   /// An entity stops when it has received no message for this time, or for up to twice as long. Its
@@ -79,17 +80,20 @@ struct sharding_options {
   // `[actors.TYPE.sharding]` may set it.
 
   /// Entities skip asks whose callers have timed out. For a while after that, they also skip asks
-  /// that have used half of their timeout. These fail with timeout. Tells are never skipped.
-  bool skips_late = false;
+  /// that have used half of their timeout. These fail with timeout. Tells are never skipped. The
+  /// default is true.
+  std::optional<bool> skips_late = {};
   /// New asks fail at once with `errc::overloaded` while their entity is this far behind, or its
-  /// worker or their node is overloaded. `exactly_once` obeys the mailbox's capacity. 0: asks wait.
-  duration wait_max = {};
+  /// worker or their node is overloaded. `exactly_once` obeys the mailbox's capacity. The default
+  /// is 2 s. 0: asks wait.
+  std::optional<duration> wait_max = {};
   /// The most entities on this node that begin their due reminders at the same time. After 5 s, an
   /// entity does not count any more. 0: 64 for each shard.
   std::uint32_t waking_max = 0;
   /// The most entities in memory on this node. For another one, an entity that has been idle for
-  /// long passivates. Not with `remember_in`. 0: no limit.
-  std::uint32_t running_max = 0;
+  /// long passivates. Not with `remember_in`. 0: no limit. The default is 100,000 for a type with
+  /// the option `journal`, and otherwise no limit.
+  std::optional<std::uint32_t> running_max = {};
   /// The most reminders of one entity, up to 10,000. 0: 1,000.
   std::uint32_t reminders_max = 0;
   /// The most messages in the outbox of one entity, up to 1,000,000. 0: 10,000.

@@ -171,6 +171,7 @@ void type_storage::note_use(const journal& own) {
 
 void type_storage::note_descendant(const journal& own) {
   note_events();
+  has_descendants_ = true;
   if (!shards_->has_events_of(own)) {
     has_stray_descendants_ = true;
   }

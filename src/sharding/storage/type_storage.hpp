@@ -81,6 +81,10 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   /// An actor with a token of this type names that journal.
   void note_use(const journal& own);
   void note_descendant(const journal& own);
+  /// Whether an event-sourced descendant has started whose data no erasure can find.
+  [[nodiscard]] bool hides_descendants() const noexcept {
+    return has_descendants_ && layout_.descendant_separator.empty();
+  }
   /// An entity or a descendant is event-sourced, so the replicas have a use.
   void note_events() noexcept {
     lacks_events_.store(false, std::memory_order_relaxed);
@@ -131,6 +135,7 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   std::unique_ptr<type_limits> limits_;
   std::unique_ptr<walk_signals> walk_ = std::make_unique<walk_signals>();
   std::atomic<bool> has_other_journal_ = false;
+  std::atomic<bool> has_descendants_ = false;
   std::atomic<bool> has_stray_descendants_ = false;
   std::atomic<bool> has_unprefixed_ = false;
   std::atomic<bool> lacks_events_;  // although the user has chosen replicas for this type

@@ -125,6 +125,8 @@ void shard_wakes::prepare_erasure(const actor_handle& entity, std::uint64_t eras
        }));
 }
 
+bool shard_wakes::hides_descendants() const noexcept { return type_->hides_descendants(); }
+
 void shard_wakes::note_cache() const {
   if (!has_saved_cache_ && !has_saved_cache_.exchange(true)) {
     type_->walk().wake();

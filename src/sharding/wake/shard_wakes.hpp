@@ -49,6 +49,7 @@ class shard_wakes final : public detail::wake_host {
                        reply_to<journal_status> done) const override;
   void review_erasure(const detail::actor_handle& entity) const override;
   void erased(const detail::actor_handle& entity) const override;
+  [[nodiscard]] bool hides_descendants() const noexcept override;
   void note_cache() const override;
   void request_walk(const std::string& id) const override;
 
