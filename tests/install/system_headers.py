@@ -21,7 +21,8 @@ PROGRAM = """
 #include <casty/actor.hpp>
 struct Say { int number; };
 auto speaker() {
-  return casty::behaviors::with_state<Say>(Say{}, [](auto&, MESSAGE) { return casty::behaviors::same; });
+  using namespace casty::behaviors;
+  return with_state<Say>(Say{}, [](auto&, MESSAGE) { return same; });
 }
 """
 CORRECT = PROGRAM.replace("MESSAGE", "const Say&")
@@ -53,7 +54,7 @@ class InOneStep(unittest.TestCase):
 
         self.assertEqual((status, output.count(": warning: ")), (0, 1), output)
         self.assertRegex(output, "warning: .*Say.*name that type")
-        self.assertIn("program.cpp:5:", output)
+        self.assertIn("program.cpp:6:", output)
 
     def test_a_correct_program_passes_strict_flags(self):
         self.assertEqual(self.compile(CORRECT, *STRICT), (0, ""))
