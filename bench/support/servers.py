@@ -26,6 +26,7 @@ class Process:
         self.log = log
         # Variables of the caller could configure a server, or name a proxy.
         environment = {"XDG_RUNTIME_DIR": str(log.parent),
+                       "HOME": os.environ["HOME"],  # has the default secret
                        "CASTY_BENCH_TLS": os.environ.get("CASTY_BENCH_TLS", "")}
         with log.open("w") as errors:
             self.popen = subprocess.Popen(
