@@ -121,14 +121,14 @@ class names_plan::comparison {
  private:
   void compare_segments(const form& local, const signature_segment& own,
                         const signature_segment& other, unsigned replies) {
-    const std::string label(local.label);
+    const std::string type(local.label);
     const bool is_enum = local.node->kind == schema_kind::fixed;
     if (local.node->kind == schema_kind::own_functions) {
       plan_->has_other_clock_ |= !other.trait.empty() && own.trait != other.trait;
     } else if (is_enum && own.trait != other.trait) {
-      refuse("the enum " + label + " has other functions for cereal");
+      refuse("the enum " + type + " has other functions for cereal");
     } else if (own.trait.empty() && !other.trait.empty()) {
-      refuse("the keys of a " + label + " are unique here, but can repeat there");
+      refuse("the keys of the type " + type + " are unique here, but can repeat there");
     } else if (is_enum && local.functions == nullptr) {
       add_tables(local, own.words, other.words, replies);
     } else if (!is_enum || local.functions->result != "text") {  // the text is its own name

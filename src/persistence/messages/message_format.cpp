@@ -90,10 +90,10 @@ using reader_positions = boost::container::small_vector<std::size_t, 2>;
 // Messages of a protocol may share their name. Then the one with the stored fields is meant.
 [[nodiscard]] std::size_t choose_by_fields(message_readers readers, const reader_positions& named,
                                            const wire::type_label& stored) {
+  const std::string schema = wire::schema_without_mark(stored.description);
   const auto has_fields = [&](std::size_t at) {
     const wire::type_label& label = *readers[at].label;
-    return label.version == stored.version &&
-           label.description == wire::schema_without_mark(stored.description);
+    return label.version == stored.version && label.description == schema;
   };
   if (std::ranges::count_if(named, has_fields) == 1) {
     return *std::ranges::find_if(named, has_fields);
