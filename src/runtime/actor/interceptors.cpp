@@ -11,6 +11,7 @@
 #include "runtime/messaging/bounded_mailbox.hpp"
 #include "runtime/messaging/stashed_results.hpp"
 #include "runtime/services/names.hpp"
+#include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
 
