@@ -66,7 +66,6 @@ class shard_runner final : public shard_host {
 
   [[nodiscard]] shard& logic() noexcept { return shard_; }
   [[nodiscard]] send_order& order() noexcept { return order_; }
-  [[nodiscard]] bool checks_asks() const noexcept { return checks_asks_; }
   /// Whether each ask needs a carrier, with which its entity or its mailbox can refuse it.
   [[nodiscard]] bool carries_asks() const noexcept { return carries_asks_; }
   [[nodiscard]] shard_meter& meter() noexcept { return meter_; }
@@ -167,7 +166,6 @@ class shard_runner final : public shard_host {
   const std::atomic<std::uint64_t>* ready_epoch_;  // see `shard_storage`
   const shard_access* storage_ = nullptr;          // of the token
   std::uint32_t number_;
-  bool checks_asks_;  // of `limits_`
   bool carries_asks_;
   shard_meter meter_;
   shard shard_;

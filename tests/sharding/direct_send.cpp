@@ -34,6 +34,7 @@ struct Count {
   casty::reply_to<int> reply_to;
 };
 struct Renew {};
+struct Nap {};
 // NOLINTBEGIN(bugprone-forwarding-reference-overload,bugprone-exception-escape)
 // NOLINTBEGIN(performance-noexcept-move-constructor,cppcoreguidelines-noexcept-move-operations)
 struct Fragile {
@@ -64,13 +65,15 @@ struct Fragile {
 };
 // NOLINTEND(performance-noexcept-move-constructor,cppcoreguidelines-noexcept-move-operations)
 // NOLINTEND(bugprone-forwarding-reference-overload,bugprone-exception-escape)
-struct Notes : casty::protocol<Append, Rush, Count, Renew, Fragile> {};
+struct Notes : casty::protocol<Append, Rush, Count, Renew, Nap, Fragile> {};
 struct Go {};
 
 struct seen_notes {
   std::optional<casty::sharded_ref<Notes>> notes;
   std::vector<int> numbers;
   std::vector<std::string> traces;
+  int counts = 0;
+  std::vector<casty::errc> failures;  // of the asks of `ask_from_handler`
 };
 
 using sending = std::function<void(const casty::entity_ref<Notes>&)>;
@@ -89,7 +92,15 @@ void host_notes(simulation::node& node, seen_notes& seen, const casty::mailbox& 
           seen.notes.value()[id].tell(Append{7});
           return behaviors::stopped;
         },
-        [&seen](const Count& /*m*/) { return static_cast<int>(seen.numbers.size()); });
+        [](casty::actor_context<Notes>& ctx, Nap /*m*/) -> casty::task<casty::behavior<Notes>> {
+          auto sleeping = ctx.sleep(duration::seconds(10));
+          co_await sleeping;
+          co_return behaviors::same;
+        },
+        [&seen](const Count& /*m*/) {
+          ++seen.counts;
+          return static_cast<int>(seen.numbers.size());
+        });
   };
   seen.notes = node.system().spawn(
       behaviors::sharded(entity, {.num_shards = 1, .mailbox = mailbox}), "notes");
@@ -117,6 +128,18 @@ std::uint64_t send_from_handler(simulation::cluster& c, seen_notes& seen, const 
   return routed_messages(c) - before;
 }
 
+void ask_from_handler(simulation::cluster& c, seen_notes& seen, duration timeout) {
+  const auto ask = [&seen, timeout](casty::actor_context<Go>& ctx,
+                                    Go /*m*/) -> casty::task<casty::behavior<Go>> {
+    auto asking = ctx.ask<Count>(seen.notes.value()["a"]).within(timeout).outcome();
+    const casty::result<int> reply = co_await asking;
+    seen.failures.push_back(reply ? casty::errc{} : reply.error());
+    co_return behaviors::stopped;
+  };
+  c[0].system().spawn(behaviors::receive<Go>(ask)).tell(Go{});
+  c.run_for(duration::milliseconds(10));
+}
+
 void run(void (*scenario)(simulation::cluster& c, seen_notes& seen),
          const casty::mailbox& mailbox = {}) {
   const auto program = [mailbox](simulation::node& node, seen_notes& seen) {
@@ -141,6 +164,39 @@ TEST_CASE("sharding/direct_send: tells of a handler pass no shard actor, and kee
 
     CHECK(seen.numbers == sent);
     CHECK(routed == 0);
+  });
+}
+
+TEST_CASE("sharding/direct_send: the asks of handlers pass no shard actor, also to a busy entity") {
+  run([](simulation::cluster& c, seen_notes& seen) {
+    (void)send_from_handler(c, seen, [](const auto& /*entity*/) {});
+    const std::uint64_t before = routed_messages(c);
+
+    ask_from_handler(c, seen, duration::seconds(60));
+    const std::uint64_t to_idle = routed_messages(c) - before;
+    (void)send_from_handler(c, seen, [](const auto& entity) { entity.tell(Nap{}); });
+    const std::uint64_t at_nap = routed_messages(c);
+    ask_from_handler(c, seen, duration::seconds(60));
+    const std::uint64_t to_busy = routed_messages(c) - at_nap;
+    c.run_for(duration::seconds(11));
+
+    CHECK(seen.failures == std::vector<casty::errc>(2));
+    CHECK(to_idle + to_busy == 0);
+  });
+}
+
+TEST_CASE("sharding/direct_send: an entity that is behind refuses and skips the asks of handlers") {
+  run([](simulation::cluster& c, seen_notes& seen) {
+    (void)send_from_handler(c, seen, [](const auto& entity) { entity.tell(Nap{}); });
+    seen.counts = 0;
+
+    ask_from_handler(c, seen, duration::seconds(1));
+    c.run_for(duration::seconds(3));
+    ask_from_handler(c, seen, duration::seconds(60));
+    c.run_for(duration::seconds(11));
+
+    CHECK(seen.failures == std::vector{casty::errc::timeout, casty::errc::overloaded});
+    CHECK(seen.counts == 0);
   });
 }
 

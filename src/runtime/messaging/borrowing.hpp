@@ -62,6 +62,11 @@ class idle_routing_actor {
   }
 
   [[nodiscard]] bool is_held() const noexcept { return held_ != nullptr; }
+  /// Whether an actor is idle, and would have the next turn on the worker of the handler.
+  [[nodiscard]] bool would_run_next(const cell* receiver) const noexcept {
+    return __atomic_load_n(&receiver->owner, __ATOMIC_ACQUIRE) == sender_->inbox &&
+           (receiver->flags & (busy | watchful)) == 0 && sender_->runnable().empty();
+  }
   /// Posts a message behind all that the held actor has sent to its receiver, and before all that
   /// it will send. Ends the hold. It makes no dead letter, because that may call subscribers and
   /// the callbacks of futures, while the handler of the sender holds its locks.
