@@ -29,9 +29,11 @@ inline constexpr std::size_t message_labels_max = 512;
 class message_tally {
  public:
   [[gnu::always_inline]] void count(const message_operations* type) noexcept {
-    entry& first = entries_[position_of(type)];
-    if (first.type == type) [[likely]] {
-      ++first.count;
+    entry* const first = &entries_[position_of(type)];
+    if (first->type == type) [[likely]] {
+      ++first->count;
+    } else if (first[1].type == type) {  // the linker decides whether a frequent type collides
+      ++first[1].count;
     } else {
       count_slowly(type);
     }
@@ -61,8 +63,8 @@ class message_tally {
   }
   [[gnu::noinline]] void count_slowly(const message_operations* type) noexcept;
 
-  std::array<entry, message_labels_max> entries_;
-  std::array<message_label, message_labels_max> labels_ = {};
+  std::array<entry, message_labels_max + 1> entries_;  // each position has a next one
+  std::array<message_label, message_labels_max + 1> labels_ = {};
   counter other_;
 };
 
