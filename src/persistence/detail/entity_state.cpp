@@ -330,8 +330,12 @@ bool entity_state::is_snapshot_due(std::size_t unwritten) const noexcept {
                         (early_snapshot_ == early_snapshot::after_write && unwritten != 0);
   const std::uint64_t interval = is_early ? 1 : entity_->snapshots().events;
   const std::uint64_t events = log_.sequence() - snapshots_.last() + unwritten;
+  return interval != 0 && events >= interval && allows_snapshot(events, is_early);
+}
+
+bool entity_state::allows_snapshot(std::uint64_t events, bool is_early) const noexcept {
   constexpr std::uint32_t few_requests = 64;
-  return interval != 0 && events >= interval && !log_.is_frozen() &&
+  return !log_.is_frozen() &&
          (requests_stored_again_ <= few_requests || events / 5 >= requests_stored_again_) &&
          (messages_ == nullptr || messages_->allows_snapshot(events)) &&
          (keys_ == nullptr || events >= keys_->size()) &&

@@ -109,6 +109,9 @@ class entity_state {
   [[nodiscard]] task<bool> delete_erased();
 
  private:
+  /// The conditions of `is_snapshot_due` that matter only after its interval.
+  [[nodiscard, gnu::noinline]] bool allows_snapshot(std::uint64_t events,
+                                                    bool is_early) const noexcept;
   // Makes the next start short. It follows a write, so an entity can be read while writes fail.
   // A long replay is too expensive to wait for one, which may never come.
   enum class early_snapshot : std::uint8_t { none, after_write, due };

@@ -146,7 +146,7 @@ class command_batch::handler_call {
 
  private:
   // The messages that the command's handlers send wait for the commit, like its reply.
-  void run_hosted(void* message, const command_handler& handler) const {
+  [[gnu::always_inline]] void run_hosted(void* message, const command_handler& handler) const {
     send_watch sends(send_watch::effect::holds);
     made_->next = handler.plain(state_->entity(), message, made_->records);
     if (made_->draft != nullptr) {
