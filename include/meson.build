@@ -161,6 +161,7 @@ public_headers = [
   'casty/wire/detail/adapted_fields.hpp',
   'casty/wire/detail/blank_struct.hpp',
   'casty/wire/detail/one_encoding.hpp',
+  'casty/wire/detail/overlay.hpp',
   'casty/wire/detail/reply_member.hpp',
   'casty/wire/detail/twins.hpp',
   'casty/wire/detail/type_names.hpp',

@@ -16,6 +16,7 @@
 #include <boost/hana/second.hpp>
 
 #include "casty/meta/type_name.hpp"
+#include "casty/wire/detail/overlay.hpp"
 
 // The accessor of Hana's macros. Its header is large, and only programs with an adaptation need it.
 namespace boost::hana::struct_detail {
@@ -61,20 +62,6 @@ struct adapted_field<Struct, Position,
 
 template <class Struct, std::size_t Position>
 using adapted_type = std::remove_cvref_t<typename adapted_field<Struct, Position>::result>;
-
-// The value is never constructed. A constant expression cannot subtract the addresses of a field
-// and its struct, but it can compare the field's address with the addresses of these bytes.
-template <class Struct>
-union overlay {
-  constexpr overlay() noexcept : nothing() {}
-  overlay(const overlay&) = delete;
-  overlay& operator=(const overlay&) = delete;
-  constexpr ~overlay() {}  // NOLINT(modernize-use-equals-default): that one would be deleted
-
-  char nothing;
-  char bytes[sizeof(Struct)];  // NOLINT(modernize-avoid-c-arrays): no function can be called
-  Struct value;
-};
 
 constexpr bool is_lower(const volatile void* left, const volatile void* right) noexcept {
 #if defined(__clang__)  // orders pointers to void only where it folds an expression

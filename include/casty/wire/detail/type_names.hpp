@@ -18,6 +18,7 @@
 
 #include "casty/wire/detail/enum_codec.hpp"
 #include "casty/wire/detail/lost_fields.hpp"
+#include "casty/wire/detail/overlay.hpp"
 #include "casty/wire/maker.hpp"
 
 namespace casty::wire::detail {
@@ -54,20 +55,9 @@ struct type_names {
   std::uint64_t enum_key;  // see `enum_key_of`
 };
 
-// The value is never constructed. Unlike an `extern` variable, it may have a type of an unnamed
-// namespace.
+// Unlike an `extern` variable, it may have a type of an unnamed namespace.
 template <class Struct>
-union unborn {
-  constexpr unborn() noexcept : nothing() {}
-  unborn(const unborn&) = delete;
-  unborn& operator=(const unborn&) = delete;
-  constexpr ~unborn() {}  // NOLINT(modernize-use-equals-default): that one would be deleted
-
-  char nothing;
-  Struct value;
-};
-template <class Struct>
-inline unborn<Struct> specimen;  // NOLINT(cppcoreguidelines-avoid-non-const-global-variables)
+inline overlay<Struct> specimen;  // NOLINT(cppcoreguidelines-avoid-non-const-global-variables)
 
 // clang takes the address of a field as a template argument only within a struct.
 template <class Field>
