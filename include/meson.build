@@ -95,6 +95,7 @@ public_headers = [
   'casty/persistence/events.hpp',
   'casty/persistence/journal.hpp',
   'casty/persistence/detail/journal_client.hpp',
+  'casty/persistence/detail/projection_reader.hpp',
   'casty/persistence/detail/request_records.hpp',
   'casty/persistence/detail/spare_records.hpp',
   'casty/persistence/detail/stored_message.hpp',

@@ -573,6 +573,7 @@ unit_tests = {
     'persistence/command_context_failures.cpp',
     'persistence/detail/entity_snapshots.cpp',
     'persistence/detail/lost_fields_log.cpp',
+    'persistence/detail/projection_reader.cpp',
     'persistence/detail/unreadable_snapshot.cpp',
     'persistence/effect.cpp',
     'persistence/event_sourcing.cpp',

@@ -17,6 +17,7 @@
 #include "casty/core/detail/diagnostic.hpp"
 #include "casty/persistence/detail/entity.hpp"
 #include "casty/persistence/detail/lost_fields_log.hpp"
+#include "casty/persistence/detail/projection_reader.hpp"
 #include "casty/persistence/event_names.hpp"
 #include "casty/persistence/event_sourcing.hpp"
 #include "casty/persistence/journal.hpp"
@@ -37,8 +38,8 @@ struct timed_position : event_position {
   commit_time time = {};  ///< empty if it is unknown
 };
 
-/// Reports a gap to a projection of `sharded_ref::project` whose protocol lists it. The events of
-/// the entity up to the `sequence` of its position were deleted, and the projection may lack them.
+/// Reports a gap to a projection whose protocol lists it. The events of the entity up to the
+/// `sequence` of its position were deleted, and the projection may lack them.
 struct events_missed {};
 
 template <>
@@ -184,6 +185,10 @@ struct event_dispatch<OnEvent, meta::type_list<Events...>> {
     }
     return started;
   }
+  [[nodiscard]] static bool handles(const stored_value& stored) {
+    const std::initializer_list<bool> matches{detail::is_stored_as<Events>(stored)...};
+    return std::find(matches.begin(), matches.end(), true) != matches.end();
+  }
   [[nodiscard]] bool take(const positioned_event& placed, const stored_value& stored,
                           task<void>& started) const {
     bool is_found = false;  // a list, because clang limits a fold to 256 operands
@@ -245,16 +250,14 @@ class projector {
         self_(self),
         position_(parts.offset()),
         stored_(position_),
-        size_(std::move(size)) {}
+        size_(std::move(size)),
+        reader_(parts.journal, self, &event_dispatch<OnEvent>::handles) {}
 
   void check_journal() const { detail::warn_of_hidden_events(parts_->journal, self_); }
 
   [[nodiscard]] task<behavior<projection_step>> step(actor_context<projection_step>& ctx) {
     try {
-      auto pending_reply =
-          detail::ask_journal<event_stream_page>(self_, [this](reply_to<event_stream_page> done) {
-            parts_->journal->read(position_, size_->count(), std::move(done));
-          });
+      auto pending_reply = reader_.read(position_, size_->count());
       result<event_stream_page> reply = co_await pending_reply;
       if (retries_.waits_for_journal(reply, self_)) {
         ctx.timers().once("more", projection_step{}, retries_.next_delay(parts_->every));
@@ -310,6 +313,7 @@ class projector {
   std::uint64_t position_;
   std::uint64_t stored_;  // by `on_page`, unless it has thrown
   std::shared_ptr<page_size> size_;
+  projection_reader reader_;
   projection_retries retries_;
   lost_fields_log losses_;
 };
@@ -330,7 +334,8 @@ namespace behaviors {
 /// - With `directive::resume`, the actor retries the failed event after a delay that grows from
 ///   `every` to one minute.
 /// - The journal omits the events of replicated types, and the actor logs one warning about that.
-/// - casty does not know its offset, so a deletion of events does not wait for it. For entities
+/// - casty does not know its offset, so a deletion of events does not wait for it. An event that
+///   follows a missed one fails the actor, unless the protocol has `events_missed`. For entities
 ///   with `deletes_events`, use `sharded_ref::project`.
 template <class OnEvent>
 [[nodiscard]] behavior<projection_step> project(projection<OnEvent> parts) {
