@@ -11,9 +11,11 @@
 #include "persistence/page_budget.hpp"
 #include "persistence/sqlite/file_check.hpp"
 #include "persistence/sqlite/file_contents.hpp"
+#include "persistence/sqlite/file_notes.hpp"
 #include "persistence/sqlite/log_mark.hpp"
 #include "persistence/sqlite/plain_tables.hpp"
 #include "persistence/sqlite/stream_catalog.hpp"
+#include "sharding/storage/pinned_files.hpp"
 
 namespace casty::archive {
 
@@ -95,6 +97,19 @@ void archive_reader::find_copies() {
       copied_types_.push_back(each.name);
     }
   }
+}
+
+// A node also has the note if it has never used its own file.
+std::map<std::string, std::set<std::string>> archive_reader::pinned_files() {
+  std::map<std::string, std::set<std::string>> found;
+  const sqlite::file_notes stored = sqlite::notes_in(file_);
+  for (const std::string& type : sqlite::contents_of(file_).claims) {
+    const auto note = stored.notes.find(std::string(sharding::pinned_files_prefix) + type);
+    found[type] = note == stored.notes.end()
+                      ? std::set<std::string>()
+                      : sharding::decode_own<sharding::pinned_files>(note->second).addresses;
+  }
+  return found;
 }
 
 void archive_reader::read_manifest() {

@@ -52,6 +52,10 @@ class archive_reader {
     return copied_types_;
   }
 
+  /// For each type that has used a plain journal, by "SYSTEM/TYPE": the nodes that have files of
+  /// its pinned shards. A file of release 0.7 names none.
+  [[nodiscard]] std::map<std::string, std::set<std::string>> pinned_files();
+
   /// Checks the next few megabytes. False when the whole file is checked.
   ///
   /// @throws  With corrupt.

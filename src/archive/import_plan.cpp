@@ -97,7 +97,8 @@ bool import_plan::continue_routing() {
   return !cursors_.empty();
 }
 
-// Journal files do not list each other, but a pinned file that is missing leaves its shards empty.
+// The files of release 0.7 do not list each other, but a pinned file that is missing leaves its
+// shards empty.
 void import_plan::note_empty_shards() {
   for (const auto& [type, entities] : plain_entities_) {
     std::vector<std::uint32_t> empty;

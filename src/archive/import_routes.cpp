@@ -223,6 +223,32 @@ void import_routes::add_file(archive_reader& file) {
   }
 }
 
+void import_routes::check_pinned_files() const {
+  std::map<std::string, std::size_t> given;
+  std::map<std::string, std::set<std::string>> nodes;
+  for (const import_source& source : sources_) {
+    if (source.file->content() != nullptr) {
+      continue;
+    }
+    for (auto& [name, addresses] : source.file->pinned_files()) {
+      ++given[name];
+      if (addresses.size() > nodes[name].size()) {
+        nodes[name] = std::move(addresses);
+      }
+    }
+  }
+  for (const auto& [name, addresses] : nodes) {
+    const std::string type = name.substr(name.find('/') + 1);
+    if (given.at(name) < addresses.size() && !is_skipped(type) && !options_->allows_omissions) {
+      refuse_import("'" + type + "' has pinned shards in the files of " +
+                    std::to_string(addresses.size()) + " nodes, but the import has " +
+                    std::to_string(given.at(name)) +
+                    " of them; name all files in one command, or accept the loss with "
+                    "--allow-omissions");
+    }
+  }
+}
+
 const import_source& import_routes::source_of(const archive_reader& file,
                                               std::string_view stored_name) const {
   const std::size_t size = file.content() == nullptr ? 0 : stored_name.find('/') + 1;

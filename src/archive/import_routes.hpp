@@ -53,6 +53,8 @@ class import_routes {
                 const import_options& options);
 
   void add_file(archive_reader& file);
+  /// Refuses plain journals of pinned shards if one is missing. Call it after the last `add_file`.
+  void check_pinned_files() const;
   [[nodiscard]] const std::deque<import_source>& sources() const noexcept { return sources_; }
   /// @param stored_name  As the file has it, with the label.
   [[nodiscard]] const import_source& source_of(const archive_reader& file,

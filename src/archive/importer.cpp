@@ -39,6 +39,7 @@ task<archive_summary> importer::run(std::vector<std::string> paths) {
   for (archive_reader& each : files_) {
     routes_->add_file(each);
   }
+  routes_->check_pinned_files();
   for (plan_ = std::make_unique<import_plan>(*routes_); plan_->continue_routing();) {
     options_.on_progress({"checking names", plan_->routed()});
     auto yielding = client_->pause({});

@@ -6,7 +6,10 @@
 #include "casty/config/load.hpp"
 #include "persistence/admission.hpp"
 #include "persistence/sqlite/database.hpp"
+#include "persistence/streams/stream_store.hpp"
 #include "sharding/entity_list.hpp"
+#include "sharding/storage/journal_claims.hpp"
+#include "sharding/storage/pinned_files.hpp"
 #include "support/archived_bank.hpp"
 #include "support/source_path.hpp"
 
@@ -346,26 +349,53 @@ TEST_CASE("archive/importer: a plain journal with the lists of another cluster n
   });
 }
 
-TEST_CASE("archive/importer: a note names the shards of a pinned file that is missing") {
-  const support::folder files;
+// Each file has two of four shards.
+std::vector<std::string> write_pinned_files(const support::folder& files, bool list_each_other) {
   std::vector<std::string> paths{files.file("0"), files.file("1")};
-  {
-    casty::actor_system system({.workers = 1});
-    const std::vector journals{casty::sqlite_journal(paths[0]), casty::sqlite_journal(paths[1])};
-    for (unsigned number = 0; number < account_count; ++number) {
-      const std::string id = std::to_string(number);
-      const casty::journal& journal = journals[casty::detail::shard_number(id, 4) % 2];
-      (void)system.ask<Book>(system.spawn(account("bank/" + id, journal)), 5U).within(60s).get();
+  casty::actor_system system({.workers = 1});
+  const std::vector journals{casty::sqlite_journal(paths[0]), casty::sqlite_journal(paths[1])};
+  for (const casty::journal& each : journals) {
+    each->persist(casty::sharding::claims_entity("casty", "accounts"), 0,
+                  {casty::sharding::stored_claim({})}, casty::ignored);
+    if (list_each_other) {
+      casty::detail::journal_access::streams_of(each)->save_note(
+          "casty.pinned/casty/accounts",
+          casty::stored_value::of(casty::sharding::pinned_files{{"a:1", "b:1"}}));
     }
   }
+  for (unsigned number = 0; number < account_count; ++number) {
+    const std::string id = std::to_string(number);
+    const casty::journal& journal = journals[casty::detail::shard_number(id, 4) % 2];
+    (void)system.ask<Book>(system.spawn(account("bank/" + id, journal)), 5U).within(60s).get();
+  }
+  return paths;
+}
+
+TEST_CASE("archive/importer: pinned files are refused if one is missing, unless that is allowed") {
+  const support::folder files;
+  const std::vector<std::string> paths = write_pinned_files(files, true);
+  const bank_plan plan{.num_shards = 4, .awaits_import = true, .has_data = false};
+
+  with_bank(plan, [&](const bank& target) {
+    CHECK(has(support::failure_of(target.node().import_archive({paths[0]})),
+              "in the files of 2 nodes, but the import has 1 of them"));
+    CHECK(target.node().import_archive(paths).get().notes.empty());
+  });
+  with_bank(plan, [&](const bank& target) {
+    CHECK(target.node().import_archive({paths[0]}, {.allows_omissions = true}).get().events != 0);
+  });
+}
+
+TEST_CASE("archive/importer: a note names the shards of a missing pinned file of release 0.7") {
+  const support::folder files;
+  const std::vector<std::string> paths = write_pinned_files(files, false);
   const bank_plan plan{.num_shards = 4, .awaits_import = true, .has_data = false};
 
   with_bank(plan, [&](const bank& target) {
     CHECK(target.node().import_archive(paths).get().notes.empty());
   });
-  paths.pop_back();
   with_bank(plan, [&](const bank& target) {
-    CHECK(has(target.node().import_archive(paths).get().notes.at(0), "of 'accounts': 1,3."));
+    CHECK(has(target.node().import_archive({paths[0]}).get().notes.at(0), "of 'accounts': 1,3."));
   });
 }
 

@@ -215,6 +215,7 @@ class parser {
     CLI::App& importing = add_change(group, "import", command::import_archive);
     add_path(importing, result_.paths);
     importing.add_flag("--paused", result_.is_paused);
+    importing.add_flag("--allow-omissions", result_.allows_omissions);
     add_text(importing, "--skip", result_.skipped)->allow_extra_args(false);
     add_text(importing, "--skip-names", result_.skipped_names)->allow_extra_args(false);
     add_text(importing, "--rename", result_.renamed)->allow_extra_args(false);

@@ -432,7 +432,8 @@ examples:
 )"},
     help_text{"cluster import",
               R"(usage: casty cluster import PATH... [--skip TYPE]... [--skip-names PREFIX]...
-                            [--rename OLD=NEW]... [--paused] [--node HOST:PORT] [--json]
+                            [--rename OLD=NEW]... [--paused] [--allow-omissions]
+                            [--node HOST:PORT] [--json]
 
 Copies an archive, or closed SQLite journals without replicated data, into the cluster. Start
 all nodes with empty journals, and with awaits_import = true in [cluster]. Their storage and
@@ -444,6 +445,7 @@ the shards when it has compared the result. The PATH - is the standard input.
   --rename OLD=NEW     A type, or the cluster, has another name than in the archive.
   --paused             For the test of a backup: entities handle commands, but reminders,
                        deliveries, calls and projections wait until `casty cluster resume`.
+  --allow-omissions    Accepts the files of pinned shards although one of them is missing.
 
 The progress goes to the standard error. If the command is interrupted, the node continues,
 and the same command follows the running import. Exits with 1 if the import fails; the same

@@ -69,7 +69,8 @@ std::string order_of(const arguments& asked, const std::vector<std::string>& pat
   return (is_export ? "export?" : importing) + numbered_parameters("path", paths) +
          numbered_parameters("skip", asked.skipped) +
          numbered_parameters("skip_name", asked.skipped_names) + numbered_parameters("from", from) +
-         numbered_parameters("to", to) + (asked.is_final ? "final" : "");
+         numbered_parameters("to", to) + (asked.is_final ? "final" : "") +
+         (asked.allows_omissions && !is_export ? "omissions" : "");
 }
 
 // "export /backups/bank.archive"

@@ -44,6 +44,8 @@ struct import_options {
   /// projections wait until `resume_after_export`, also after a restart. An import that renames
   /// the cluster is always paused.
   bool is_paused = false;
+  /// Accepts the journal files of pinned shards although the file of a node is missing.
+  bool allows_omissions = false;
 };
 
 /// The counts include the entities in which casty keeps distributed data and remembered ids.

@@ -33,6 +33,7 @@ transfer_order transfer_order_in(const observe::query& asked) {
     order.action = transfer_order::verb::import_archive;
     order.importing.skip = numbered_values(asked, "skip");
     order.importing.skip_names = numbered_values(asked, "skip_name");
+    order.importing.allows_omissions = asked.has("omissions");
     const std::vector<std::string> former = numbered_values(asked, "from");
     for (std::size_t at = 0; at < former.size(); ++at) {
       order.importing.renamed[former[at]] = asked.text("to" + std::to_string(at));

@@ -76,6 +76,8 @@ bool node_journals::record_changed(member_id writer, const std::string& key,
     types_[pinned].repeated_files.insert(files.begin(), files.end());
     lock.unlock();
     add_pinned_files(pinned, std::move(files));
+    lock.lock();
+    types_[pinned].file_sharers.insert(writer);  // last, because it ends the wait of a keeper
   } else if (key.starts_with(excluded_key_prefix)) {
     const std::string type = key.substr(excluded_key_prefix.size());
     if (value == nullptr) {
@@ -98,7 +100,7 @@ void node_journals::member_ended(const member_ending& ending) {
     cluster_given_up(self_.cluster_id);
   }
   for (const auto& [name, type] : types_) {
-    if (!type.pinned_files.empty()) {
+    if (!type.pinned_files.empty() || type.on_files) {
       host_.write_record(std::string(pinned_key_prefix) + name, std::nullopt);
     }
   }
@@ -329,11 +331,37 @@ void node_journals::add_pinned_files(const std::string& type, std::set<std::stri
   const std::size_t former = known.size();
   known.merge(addresses);
   if (known.size() != former) {
-    transport_.post([this, type] {
-      host_.write_record(std::string(pinned_key_prefix) + type,
-                         record_text(types_.at(type).pinned_files));
-    });
+    transport_.post([this, type] { write_pinned_files(type); });
   }
+}
+
+void node_journals::write_pinned_files(const std::string& type) {
+  const known_type& known = types_.at(type);
+  host_.write_record(std::string(pinned_key_prefix) + type, record_text(known.pinned_files));
+  if (known.on_files) {
+    known.on_files(known.pinned_files);
+  }
+}
+
+void node_journals::share_pinned_files(const std::string& type, std::set<std::string> addresses,
+                                       files_handler on_change) {
+  transport_.post([this, type, addresses = std::move(addresses), on_change = std::move(on_change)] {
+    std::unique_lock lock(mutex_);
+    types_[type].pinned_files.insert(addresses.begin(), addresses.end());
+    types_[type].on_files = on_change;
+    lock.unlock();
+    write_pinned_files(type);
+  });
+}
+
+bool node_journals::have_shared_files(const std::string& type,
+                                      const std::vector<std::string>& addresses) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = types_.find(type);
+  return std::ranges::all_of(addresses_, [&](const auto& each) {
+    return each.first == self_.member || std::ranges::count(addresses, each.second) == 0 ||
+           (found != types_.end() && found->second.file_sharers.contains(each.first));
+  });
 }
 
 bool node_journals::has_pinned_file(const std::string& type, const std::string& address) const {

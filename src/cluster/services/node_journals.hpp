@@ -94,6 +94,7 @@ struct host_journals {
 class node_journals {
  public:
   using exclusion_handler = std::function<void(const std::string& type)>;
+  using files_handler = std::function<void(std::set<std::string> addresses)>;
 
   node_journals(net::transport& transport, service_host& host)
       : transport_(transport), host_(host) {}
@@ -135,6 +136,14 @@ class node_journals {
   /// The node at this address has used its file for pinned shards. All members repeat that, so it
   /// is known as long as one of them runs.
   void publish_pinned_file(const std::string& type, const std::string& address);
+  /// Publishes the files that this node knows from its disk, even if there are none.
+  ///
+  /// @param on_change  Gets all known files on the network's thread, while this member lives.
+  void share_pinned_files(const std::string& type, std::set<std::string> addresses,
+                          files_handler on_change);
+  /// Whether each other member at one of these addresses has published the files that it knows.
+  [[nodiscard]] bool have_shared_files(const std::string& type,
+                                       const std::vector<std::string>& addresses) const;
   [[nodiscard]] bool has_pinned_file(const std::string& type, const std::string& address) const;
   /// Whether that fact would outlast this node. Also true without other members.
   [[nodiscard]] bool is_pinned_file_repeated(const std::string& type,
@@ -158,6 +167,8 @@ class node_journals {
     std::map<member_id, deletion_holds> holds = {};           // 0: of this node
     std::set<std::string> pinned_files = {};
     std::set<std::string> repeated_files = {};  // those that another member has published
+    std::set<member_id> file_sharers = {};      // the others that have published such a record
+    files_handler on_files = {};
     std::map<member_id, database_record> databases = {};
   };
 
@@ -165,6 +176,7 @@ class node_journals {
   /// This node has left its cluster for another one, so the claims of that cluster do not count.
   void cluster_given_up(std::uint64_t cluster_id);
   void add_pinned_files(const std::string& type, std::set<std::string> addresses);
+  void write_pinned_files(const std::string& type);
   /// The records of this cluster, the own one first. The caller holds the lock.
   [[nodiscard]] std::vector<std::pair<member_id, const journal_record*>> records_of(
       const std::string& type) const;

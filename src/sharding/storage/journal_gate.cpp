@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <unordered_map>
 #include <utility>
 
@@ -12,6 +13,8 @@
 #include "persistence/streams/stream_store.hpp"
 #include "runtime/system/own_actors.hpp"
 #include "sharding/storage/journal_keeper.hpp"
+#include "sharding/storage/pinned_files.hpp"
+#include "sharding/storage/storage_layout.hpp"
 #include "sharding/storage/taken_by.hpp"
 
 namespace casty::sharding {
@@ -29,8 +32,11 @@ struct keeper_changed {
 struct closure_changed {
   std::string reason;
 };
-struct gate_messages
-    : protocol<detail::admission_request, member_joined, keeper_changed, closure_changed> {};
+struct files_changed {
+  std::set<std::string> addresses;
+};
+struct gate_messages : protocol<detail::admission_request, member_joined, keeper_changed,
+                                closure_changed, files_changed> {};
 
 class gate {
  public:
@@ -47,11 +53,8 @@ class gate {
   }
 
   void take(member_joined /*joined*/) {
-    // After a restart of all nodes, the disk may be lost before any entity has started again.
-    if (settings_.accepted && is_pinned_file(*settings_.accepted) &&
-        has_claims(*settings_.accepted)) {
-      settings_.services->journals.publish_pinned_file(settings_.type,
-                                                       node_of(ctx_.system()).address());
+    if (settings_.accepted && is_pinned_file(*settings_.accepted)) {
+      share_files(*settings_.accepted);
     }
     if (settings_.checked) {
       keeper_of(*settings_.checked).actor.tell(journal_review{});
@@ -67,6 +70,18 @@ class gate {
   void take(const closure_changed& changed) {
     closure_ = changed.reason;
     publish();
+  }
+
+  // A node that the program no longer names has no file that anyone would miss.
+  void take(files_changed changed) {
+    std::erase_if(changed.addresses, [this](const std::string& each) {
+      return std::ranges::count(settings_.pinned_to, each) == 0;
+    });
+    const pinned_files files{std::move(changed.addresses)};
+    if (settings_.accepted && files != noted_files(*settings_.accepted)) {
+      detail::journal_access::streams_of(*settings_.accepted)
+          ->save_note(name_of_note(), stored_value::of(files));
+    }
   }
 
  private:
@@ -93,30 +108,54 @@ class gate {
       gate.tell(keeper_changed{number, current});
     };
     const bool is_checked = settings_.checked && &**settings_.checked == &*store;
-    const bool is_watched = settings_.may_move && number <= published_journals_max;
+    const bool is_watched = may_move() && number <= published_journals_max;
     const bool is_accepted = settings_.accepted && &**settings_.accepted == &*store;
     const bool is_adopted =
-        number == 1 && settings_.may_move && !settings_.accepted && !settings_.guard.is_replicated;
+        number == 1 && may_move() && !settings_.accepted && !settings_.guard.is_replicated;
     const journal_status refusal = is_accepted ? journal_status() : settings_.guard.check(store);
     const detail::actor_handle actor = detail::spawn_own_child(
         detail::ref_access::get(ctx_.self()).actor,
         journal_keeper({settings_.type, settings_.services, weak, is_checked, is_watched, report,
-                        settings_.guard, refusal, is_accepted && is_pinned_file(store),
-                        is_adopted}),
+                        settings_.guard, refusal, is_accepted && is_pinned_file(store), is_adopted,
+                        settings_.pinned_to}),
         {}, {.home = detail::own_home::beside_network});
     const known_keeper added{weak, number, detail::ref_access::make<keeper_messages>(actor)};
     return keepers_.emplace(&*store, added).first->second;
   }
 
+  [[nodiscard]] bool may_move() const noexcept { return settings_.pinned_to.empty(); }
+
   [[nodiscard]] bool is_pinned_file(const journal& store) const {
     const streams::stream_source* const file = detail::journal_access::streams_of(store);
-    return !settings_.may_move && file != nullptr &&
-           file->medium() != streams::store_medium::memory;
+    return !may_move() && file != nullptr && file->medium() != streams::store_medium::memory;
   }
 
   [[nodiscard]] bool has_claims(const journal& file) const {
     return std::ranges::count(detail::journal_access::streams_of(file)->contents().claims,
                               settings_.guard.system + '/' + settings_.type) != 0;
+  }
+
+  [[nodiscard]] std::string name_of_note() const {
+    return std::string(pinned_files_prefix) + settings_.guard.system + '/' + settings_.type;
+  }
+
+  [[nodiscard]] pinned_files noted_files(const journal& file) const {
+    const std::optional<stored_value> note =
+        detail::journal_access::streams_of(file)->note(name_of_note());
+    return note ? decode_own<pinned_files>(*note) : pinned_files();
+  }
+
+  // A file of release 0.7 has claims, but no note.
+  void share_files(const journal& file) const {
+    std::set<std::string> addresses = noted_files(file).addresses;
+    if (has_claims(file)) {
+      addresses.insert(node_of(ctx_.system()).address());
+    }
+    const auto on_change = [gate = ctx_.self()](std::set<std::string> known) {
+      gate.tell(files_changed{std::move(known)});
+    };
+    settings_.services->journals.share_pinned_files(settings_.type, std::move(addresses),
+                                                    on_change);
   }
 
   void forget(const known_keeper& keeper) {
@@ -142,7 +181,7 @@ class gate {
     cluster::journal_record record{.cluster_id = settings_.services->journals.self().cluster_id,
                                    .is_checked = settings_.checked.has_value(),
                                    .problem = closure_};
-    const bool has_ids = settings_.may_move && last_number_ <= published_journals_max;
+    const bool has_ids = may_move() && last_number_ <= published_journals_max;
     const bool is_excluded = reports_.contains(1) && reports_.at(1).is_excluded;
     if (std::exchange(is_excluded_, is_excluded) != is_excluded) {
       settings_.services->journals.publish_exclusion(settings_.type, is_excluded);
@@ -188,7 +227,8 @@ detail::actor_handle spawn_gate(actor_system& system, gate_settings settings) {
     const auto state = std::make_shared<gate>(ctx, settings);
     return behaviors::receive<gate_messages>(
         taken_by<detail::admission_request>(state), taken_by<member_joined>(state),
-        taken_by<closure_changed>(state), taken_by<keeper_changed>(state));
+        taken_by<closure_changed>(state), taken_by<keeper_changed>(state),
+        taken_by<files_changed>(state));
   };
   return detail::spawn_own(detail::services_of(system),
                            behaviors::setup<gate_messages>(std::move(start)), {},

@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "casty/actor.hpp"
 #include "casty/persistence/journal.hpp"
@@ -16,8 +17,8 @@ namespace casty::sharding {
 struct gate_settings {
   std::string type;
   const cluster::node_services* services;
-  bool may_move;                   // false: each node has its own journal
-  std::optional<journal> checked;  // see `keeper_settings::is_checked`
+  std::vector<std::string> pinned_to;  // if it is not empty, each node has its own journal
+  std::optional<journal> checked;      // see `keeper_settings::is_checked`
   start_guard guard;
   std::optional<journal> accepted;  // by the guard, at the spawn
 };

@@ -250,9 +250,12 @@ class keeper {
     if (now() >= gossip_deadline_) {
       return false;
     }
-    return claims_.empty() ? !journals.has_all_records()
-                           : reported_.journal_id != 0 &&
-                                 !journals.is_pinned_file_repeated(settings_.type, address());
+    if (claims_.empty()) {
+      return !journals.has_all_records() ||
+             !journals.have_shared_files(settings_.type, settings_.pinned_to);
+    }
+    return reported_.journal_id != 0 &&
+           !journals.is_pinned_file_repeated(settings_.type, address());
   }
 
   [[nodiscard]] journal_status refuse_new_file(const cluster::claimant& self) {

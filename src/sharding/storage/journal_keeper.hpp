@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "casty/actor.hpp"
 #include "cluster/services/node_services.hpp"
@@ -44,6 +45,7 @@ struct keeper_settings {
   journal_status refusal;  // by the guard; the keeper then stores no claim
   bool is_pinned_file;     // the type has pinned shards, and this is their file on this node
   bool is_adopted;         // the type has no option `journal`, and its first entity has named this
+  std::vector<std::string> pinned_to;
 };
 
 [[nodiscard]] behavior<keeper_messages> journal_keeper(keeper_settings settings);

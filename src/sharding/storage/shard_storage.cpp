@@ -29,7 +29,7 @@ class shared_storage : public shard_storage {
     }
   }
   void spawn(clustered_actor_system& node, const replication::shard_hooks& /*hooks*/) override {
-    gate_ = spawn_gate(node, {type_.name, guard_.services, type_.pinned_to.empty(),
+    gate_ = spawn_gate(node, {type_.name, guard_.services, type_.pinned_to,
                               type_.checks_journal ? store_ : std::nullopt, guard_, store_});
   }
   void connect() override {}

@@ -136,4 +136,40 @@ TEST_CASE("sharding/storage/type_storage: pinned shards refuse the empty disk af
   }
 }
 
+TEST_CASE("sharding/storage/type_storage: the other files of pinned shards reveal a lost one") {
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+    CAPTURE(seed);
+    std::map<unsigned, casty::sharded_ref<support::Account>> accounts;
+    const auto program = [&](simulation::node& node) {
+      const casty::journal journal = node.journal("bank");
+      const casty::sharding_options options{
+          .num_shards = 1,
+          .pinned_to = {simulation::address_of(1), simulation::address_of(2)},
+          .journal = journal};
+      accounts.insert_or_assign(node.number(),
+                                support::spawn_stored_accounts(node, journal, options));
+    };
+    simulation::options options = support::three_founders(seed);
+    options.length = {};
+    (void)simulation::run(options, program, [&](simulation::cluster& c) {
+      const auto deposit = [&] {
+        return c[1].system().ask<Deposit>(accounts.at(1)["a"], 100).within(30s).wait();
+      };
+      support::settle_shards(c);
+      REQUIRE(deposit().value() == 100);
+      c.run_for(1s);
+
+      for (unsigned each = 0; each < 3; ++each) {
+        c[each].kill();
+      }
+      c[1].wipe_disk();
+      for (unsigned each = 0; each < 3; ++each) {
+        c[each].start();
+      }
+
+      CHECK(support::error_text(deposit()).c_str() == doctest::Contains("is not the file"));
+    });
+  }
+}
+
 }  // namespace
