@@ -53,8 +53,7 @@ struct type_settings {
   bool replays_in_background = false;
   double walk_share = 0;
 
-  // These checks depend on whether the user has chosen an option, or has got its default.
-  bool checks_prefix = false;   // see prefix_check.hpp
+  bool checks_names = false;    // see prefix_check.hpp
   bool expects_events = false;  // see `type_storage::end_event_check`
 };
 

@@ -282,6 +282,54 @@ TEST_CASE("sharding/hosting: a type that forgets its former prefix never reads a
   }
 }
 
+TEST_CASE("sharding/storage/prefix_check: a changed prefix is refused in both forms") {
+  for (const std::string storage : storages) {
+    for (const bool is_hosted : {true, false}) {
+      CAPTURE(storage);
+      CAPTURE(is_hosted);
+      till_cluster t;
+      std::string prefix = "tills/";
+      std::string refusal;
+      t.options.node.storage = storage;
+      t.program = [&](casty::simulation::node& node) {
+        const casty::sharding_options older{
+            .num_shards = 3,
+            .journal = node.system().storage(),
+            .replication = {.replicas = storage.starts_with("sqlite") ? 2 : 0},
+            .name_prefix = prefix};
+        t.hosted.name_prefix = prefix;
+        try {
+          is_hosted ? (void)host_tills(node.system(), t.world, t.hosted)
+                    : (void)node.system().spawn(older_tills(prefix, older), tills);
+        } catch (const casty::error& refused) {
+          refusal = refused.what();
+        }
+      };
+      t.run([&](cluster& c) {
+        const auto restart_with = [&](const std::string& next) {
+          prefix = next;
+          for (unsigned each = 0; each < 3; ++each) {
+            c[each].kill();
+          }
+          c.heal();
+          c.run_for(30s);
+          return c[0].system().ask<Read>(tills["a"]).wait();
+        };
+        (void)c[0].system().ask<Book>(tills["a"], Order{.cents = 5}).get();
+
+        for (const char* const changed : {"till-", "till"}) {
+          refusal.clear();
+          const casty::result<Books> books = restart_with(changed);
+          REQUIRE(!books);
+          CHECK((refusal + support::error_text(books)).c_str() ==
+                doctest::Contains("the storage has 'tills/a'"));
+        }
+        CHECK(restart_with("tills/").value().cents == 5);
+      });
+    }
+  }
+}
+
 TEST_CASE("sharding/hosting: a new node with a forgotten prefix serves none of the older data") {
   till_cluster t;
   t.program = [&](casty::simulation::node& node) {

@@ -216,8 +216,7 @@ class keeper {
 
   task<journal_status> check_prefix(const journal& store) {
     try {
-      auto checking = check_prefix_in_journal(self_, store, std::string(ctx_.system().name()),
-                                              settings_.type, !claims_.empty());
+      auto checking = check_prefix_in_journal(self_, store, settings_.guard, !claims_.empty());
       mismatch_ = co_await checking;
     } catch (const error& failed) {
       co_return journal_status{failed.code(), failed.what()};

@@ -170,16 +170,18 @@ std::unique_ptr<shard_storage> choose_storage(clustered_actor_system& node,
                                               std::shared_ptr<rename_guard> renaming) {
   const std::optional<replication::chosen_options>& chosen = settings.replication;
   const cluster::node_services& services = detail::cluster_services_of(node);
-  const start_guard guard{.log = node.log(),
-                          .services = &services,
-                          .system = std::string(node.name()),
-                          .type = type.name,
-                          .is_replicated = chosen.has_value(),
-                          .is_data = is_data_protocol(type.protocol),
-                          .starts_empty = settings.starts_empty,
-                          .name_prefix = settings.name_prefix,
-                          .checks_prefix = settings.checks_prefix,
-                          .renaming = std::move(renaming)};
+  const start_guard guard{
+      .log = node.log(),
+      .services = &services,
+      .system = std::string(node.name()),
+      .type = type.name,
+      .is_replicated = chosen.has_value(),
+      .is_data = is_data_protocol(type.protocol),
+      .starts_empty = settings.starts_empty,
+      .name_prefix = settings.name_prefix,
+      .checks_prefix = settings.name_prefix && settings.form != type_form::singleton,
+      .checks_names = settings.checks_names,
+      .renaming = std::move(renaming)};
   if (const journal_status status =
           settings.journal ? guard.check(*settings.journal) : journal_status();
       status.failed()) {

@@ -17,7 +17,6 @@ struct stored_forms {
   bool has_replicated = false;
   bool has_peers = false;
   bool has_plain = false;
-  std::string sample = {};  // a replicated entity
 };
 
 // Plain events do not name their type. A claim shows that the type has used the file, under any
@@ -26,7 +25,7 @@ stored_forms forms_in(const streams::journal_contents& contents, const start_gua
   stored_forms forms;
   for (const auto& each : contents.replicated) {
     if (each.name == guard.type) {
-      forms = {true, each.has_entities, each.has_peers, false, each.sample};
+      forms = {true, each.has_entities, each.has_peers, false};
     }
   }
   const std::string prefix = guard.name_prefix.value_or("");
@@ -70,6 +69,12 @@ journal_status start_guard::check(const journal& store) const {
   if (source != nullptr && (!starts_empty || services->transfers.awaits_import)) {
     status = check_forms(source->contents());
   }
+  if (!status.failed() && source != nullptr && is_replicated && checks_prefix) {
+    if (std::string refusal = check_prefix_in_file(*source, *this); !refusal.empty()) {
+      services->copies.refuse(type);
+      status = {errc::bad_argument, std::move(refusal)};
+    }
+  }
   if (!status.failed() && renaming != nullptr) {
     renaming->examine(store);
   }
@@ -93,11 +98,6 @@ journal_status start_guard::check_forms(const streams::journal_contents& content
     return {errc::bad_argument, start_refusal(*this)};
   } else if (!is_replicated && !forms.has_plain && (forms.has_replicated || forms.has_peers)) {
     return {errc::bad_argument, start_refusal(*this)};
-  }
-  if (std::string refusal = checks_prefix ? prefix_refusal(type, forms.sample) : "";
-      is_replicated && !refusal.empty()) {
-    services->copies.refuse(type);
-    return {errc::bad_argument, std::move(refusal)};
   }
   warn_of_unclaimed_events(contents, forms, *this);
   return {};

@@ -31,7 +31,9 @@ struct start_guard {
   // As in `sharding_options`.
   bool starts_empty;
   std::optional<std::string> name_prefix;
-  bool checks_prefix = false;                   // see prefix_check.hpp
+  // See prefix_check.hpp.
+  bool checks_prefix = false;
+  bool checks_names = false;
   std::shared_ptr<rename_guard> renaming = {};  // null if the type may begin empty
 };
 

@@ -134,7 +134,8 @@ class status_reader {
       status.is_released = mark.newest.has_value();
     }
     if (type_->checks_prefix_in_streams()) {
-      auto checking = check_prefix_in_stream(self_, *access->store(), type_->layout().type);
+      auto checking = check_prefix_in_stream(self_, *access->store(), type_->layout().type,
+                                             type_->layout().name_prefix.value_or(""));
       std::string refusal = co_await checking;
       access->set_refusal(std::move(refusal));
     }
