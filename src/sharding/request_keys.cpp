@@ -10,6 +10,7 @@
 
 #include "casty/sharding/detail/request_route.hpp"
 #include "sharding/request_identity.hpp"
+#include "wire/names_signature.hpp"
 
 namespace casty::detail {
 
@@ -34,6 +35,19 @@ std::array<std::uint64_t, 2> first_of_sha256(byte_view bytes) {
   return {reader.read_number<std::uint64_t>(), reader.read_number<std::uint64_t>()};
 }
 
+// Only the fields of a request are hashed, so its reply does not count.
+void append_enumerators(std::string& to, const wire::form& type) {
+  if (type.kind == wire::form_kind::enumeration) {
+    for (const std::string& word : wire::segment_of(type).words) {
+      to.append(word).push_back(',');
+    }
+  } else if (type.kind != wire::form_kind::reply) {
+    for (const wire::form* const part : type.parts) {
+      append_enumerators(to, *part);
+    }
+  }
+}
+
 }  // namespace
 
 request_key key_of_caller(std::string_view key) {
@@ -47,6 +61,16 @@ request_key key_of_caller(std::string_view key) {
 }
 
 std::uint64_t hash_of_fields(byte_view fields) { return first_of_sha256(fields)[0]; }
+
+// The lowest three bits of a `schema` are flags.
+std::uint64_t hash_of_enumerators(std::string_view description,
+                                  const wire::detail::type_names* names) {
+  std::string words;
+  if (const wire::form_tree forms(description, names); forms.root() != nullptr) {
+    append_enumerators(words, *forms.root());
+  }
+  return words.empty() ? 0 : hash_of_fields(std::as_bytes(std::span(words))) << 3U;
+}
 
 void append_key(std::string& entity, const request_key& key) {
   wire::byte_buffer bytes;

@@ -24,6 +24,11 @@ template <class Status>
 struct Set {
   Status status = {};
 };
+template <class Status>
+struct Rule {
+  Status status = {};
+  casty::reply_to<int> reply_to;
+};
 struct Forward {
   casty::reply_to<casty::done> reply_to;
 };
@@ -93,6 +98,10 @@ struct casty::schema<hosting_updates_test::Judge<Status>> {
 template <class Status>
 struct casty::schema<hosting_updates_test::Set<Status>> {
   static constexpr std::string_view name = "Set";
+};
+template <class Status>
+struct casty::schema<hosting_updates_test::Rule<Status>> {
+  static constexpr std::string_view name = "Rule";
 };
 template <>
 struct casty::schema<hosting_updates_test::OldCharge> {
@@ -185,6 +194,37 @@ TEST_CASE_FIXTURE(Update, "persistence/detail/key_records: a key survives an add
   CHECK(kit.ask<NewCharge>(Second::desks["a"].once_for("k"), 999).error() ==
         casty::errc::key_reused);
   CHECK(kit.ask<NewCharge>(Second::desks["a"].once_for("k"), 100).value() == 100);
+}
+
+template <class Status>
+void host_judges(casty::testkit::entity_kit& kit) {
+  using context = casty::entity_context<Rule<Status>, Marked>;
+  const auto rule = [](context& ctx, int count, const Rule<Status>& /*m*/) {
+    ctx.persist(Marked{});
+    return count + 1;
+  };
+  const auto apply = [](int& count, Marked /*e*/) { ++count; };
+  (void)kit.system().host(
+      casty::entity_type<Rule<Status>>("judges"),
+      behaviors::entity(0, casty::on_event<Marked>(apply), casty::on_command<Rule<Status>>(rule)));
+}
+
+template <class Status>
+casty::result<int> rule_once(casty::testkit::entity_kit& kit, Status status) {
+  constexpr casty::entity_type<Rule<Status>> judges("judges");
+  return kit.ask<Rule<Status>>(judges["a"].once_for("k"), status);
+}
+
+TEST_CASE("persistence/detail/key_records: a retry is recognized after its enumerator has moved") {
+  casty::testkit::entity_kit kit(1, casty::log_level::off);
+  host_judges<original_status>(kit);
+  CHECK(rule_once(kit, original_status::paid).value() == 1);
+  CHECK(rule_once(kit, original_status{}).error() == casty::errc::key_reused);
+
+  kit.restart();
+  host_judges<inserted_status>(kit);
+
+  CHECK(rule_once(kit, inserted_status::paid).value() == 1);
 }
 
 TEST_CASE("sharding/shard_requests: a request whose copy throws fails alone") {

@@ -70,7 +70,8 @@ std::optional<bool> differ(const key_entry& known, const request_scope& request,
 }
 
 // The message may have gained last fields since the key was stored. Its schema was then the present
-// one without these fields. After any other change, the fields cannot be compared.
+// one without these fields. The sender may also have other enumerators than this node, and a key of
+// release 0.7 names none. After any other change, the fields cannot be compared.
 bool has_other_fields(const key_entry& known, const request_scope& request, const void* message) {
   if (const auto found = differ(known, request, message, request.key(), all_fields)) [[likely]] {
     return *found;
@@ -82,10 +83,12 @@ bool has_other_fields(const key_entry& known, const request_scope& request, cons
     const std::string_view last = schema.root()->parts[count - 1]->text;
     const std::string earlier = std::string(description.begin(), last.end()) + '}';
     const hashed_fields fields = request.operations().hash_first_fields(message, count);
-    const request_key key{.schema = fields.schema(wire::fingerprint_of_text(earlier)),
-                          .fields = fields.hash};
-    if (const auto found = differ(known, request, message, key, count)) {
-      return *found;
+    const std::uint64_t plain = fields.schema(wire::fingerprint_of_text(earlier));
+    for (const std::uint64_t each : {plain, plain ^ request.operations().enumerators()}) {
+      const request_key key{.schema = each, .fields = fields.hash};
+      if (const auto found = differ(known, request, message, key, count)) {
+        return *found;
+      }
     }
   }
   return false;

@@ -47,6 +47,7 @@ struct recorded_request : request_operations {
   bool (*is_titled)(std::string_view name);
   std::string_view description;
   hashed_fields (*hash_first_fields)(const void* request, std::size_t count);
+  std::uint64_t (*enumerators)();
   /// Encodes the first fields with their `entity_ref`s, but without other refs. Null if the request
   /// has none.
   void (*encode_with_entities)(wire::byte_buffer& to, const void* request, std::size_t count);

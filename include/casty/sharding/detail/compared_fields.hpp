@@ -115,6 +115,22 @@ template <class Message>
   return {detail::hash_of_fields(bytes.view()), has_data_beside_refs};
 }
 
+[[nodiscard]] std::uint64_t hash_of_enumerators(std::string_view description,
+                                                const wire::detail::type_names* names);
+
+/// A part of the `schema` of a key, because its hash has the numbers of enumerators, which may mean
+/// other ones in another program. 0 for a request without enumerators.
+template <class Message>
+[[nodiscard]] std::uint64_t enumerators_of() {
+  if constexpr (wire::description_of<Message>.find("enum<") == std::string_view::npos) {
+    return 0;
+  } else {
+    static const std::uint64_t hash = detail::hash_of_enumerators(
+        wire::description_of<Message>, wire::detail::compared_names_of<Message>);
+    return hash;
+  }
+}
+
 using entity_ref_encoder = void (*)(wire::byte_buffer& to, const void* request, std::size_t count);
 
 /// Null if the request has no `entity_ref`.

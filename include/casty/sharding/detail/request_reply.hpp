@@ -72,6 +72,7 @@ struct request_reply {
                                                &wire::is_titled<Message>,
                                                wire::description_of<Message>,
                                                &detail::hash_first_fields<Message>,
+                                               &detail::enumerators_of<Message>,
                                                entity_ref_encoder_of<Message>()};
 };
 
