@@ -28,7 +28,8 @@ std::optional<voter_change> next_voter_change(const log_ids& voters,
                                               const std::set<log_id>& ready, log_id leader) {
   log_ids staying;
   for (const log_member& each : members) {
-    if (!each.is_leaving) {
+    // Two members have one log if a `data_dir` has moved to another address, or was copied.
+    if (!each.is_leaving && !contains(staying, each.id)) {
       staying.push_back(each.id);
     }
   }

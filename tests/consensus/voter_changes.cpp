@@ -59,6 +59,12 @@ TEST_CASE("consensus/voter_changes: the youngest voter goes if there are too man
   CHECK(after({1, 2}, {{1}, {2}}, {}, 2) == log_ids{2});
 }
 
+TEST_CASE("consensus/voter_changes: two members with one log count once") {
+  CHECK(after({1}, {{1}, {1}}, {}) == no_step);
+  CHECK(after({1}, {{1}, {2}, {2}}, {2}) == no_step);
+  CHECK(after({1, 2, 3}, {{1}, {2}, {3}, {3}}, {}) == no_step);
+}
+
 TEST_CASE("consensus/voter_changes: a leader that must go resigns") {
   CHECK(after({1, 2, 3}, {{1, true}, {2}, {3}, {4}}, {4}) == log_ids{1, 2, 3, 4});
   CHECK(after({1, 2, 3, 4}, {{1, true}, {2}, {3}, {4}}, {}).empty());

@@ -340,6 +340,9 @@ void membership::receive(const node_incarnation& from, const join_check& receive
 
 void membership::receive(const node_incarnation& from, const join_reply& received) {
   const std::string& address = received.node.address;
+  if (received.node.log_id == settings_.self.log_id && address != settings_.self.address) {
+    return;  // it has a copy of this node's `data_dir`
+  }
   if (acts() && received.cluster_id == cluster_id_ && from == identity(received.node) &&
       !admissions_.contains(address) && find(from) == nullptr) {
     admissions_[address] = commands_.add({admit{received.node}}, log_.term);

@@ -137,6 +137,26 @@ TEST_CASE("cluster/node/default_data_dir: a simulated node keeps its cluster in 
   });
 }
 
+TEST_CASE("cluster/membership: a copy of a single node's data_dir does not end the original") {
+  casty::simulation::options options{.nodes = 2, .length = {}};
+  options.node.storage = "sqlite:events";
+  const auto start = [](casty::simulation::node& node) { node.system().started(); };
+  (void)casty::simulation::run(options, start, [](cluster& c) {
+    c.run_for(5s);
+    c[1].kill();
+    c[1].restore_disk(c[0].save_disk());
+
+    c[1].start();
+    c.run_for(30s);
+    c[1].kill();
+    c[0].stop();
+    c[0].start();
+    c.run_for(30s);
+
+    CHECK(c[0].system().members().size() == 1);
+  });
+}
+
 TEST_CASE_FIXTURE(Machine, "cluster/services/node_hosting: a node refuses another storage") {
   CHECK(run("e.db", "state") == "1");
 
