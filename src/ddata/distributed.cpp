@@ -77,7 +77,7 @@ std::optional<journal> default_journal(clustered_actor_system& node,
   if (has_stored_copy(storage, name)) {
     return storage;
   }
-  hosting.await_cluster();
+  hosting.await_cluster(name);
   reject_if(services.shards.is_in_memory(name).value_or(false),
             "the running cluster keeps the distributed data '" + name +
                 "' in memory, but this node would keep it in its storage; to stay in memory, pass "

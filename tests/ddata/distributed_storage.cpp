@@ -98,6 +98,31 @@ TEST_CASE("ddata/distributed: the default is refused while the cluster has the d
   }
 }
 
+TEST_CASE("ddata/distributed: after a stop of all nodes, the storage replaces data in memory") {
+  for (const bool is_killed : {false, true}) {
+    CAPTURE(is_killed);
+    Jobs jobs;
+    jobs.open = in_memory;
+    jobs.run("sqlite:events", [&](cluster& c) {
+      const auto restart_all = [&] {
+        for (unsigned node = 0; node < 3; ++node) {
+          is_killed ? c[node].kill() : c[node].stop();
+        }
+        c.heal();
+        c.run_for(60s);
+      };
+      jobs.open = by_default;
+
+      restart_all();
+      REQUIRE(jobs.refusal == "");
+      (void)by_default(c[0].system()).queue<int>("jobs").enqueue(1).get();
+      restart_all();
+
+      CHECK(jobs.has_job(c));
+    });
+  }
+}
+
 TEST_CASE("ddata/distributed: a switch between the two default names is refused") {
   for (const bool had_journal : {false, true}) {
     Jobs jobs;

@@ -131,7 +131,9 @@ struct clustered_actor_system::parts {
                        options.zone.empty() ? net::parts_of(address).host : options.zone);
     membership->services().hosting.configure(
         options, detail::services_of(system)->owned_platform != nullptr);
-    membership->services().hosting.await_cluster = [this] { await_cluster(); };
+    membership->services().hosting.await_cluster = [this](const std::string& type) {
+      await_cluster(type);
+    };
     enlist(detail::services_of(system)->measures.sources, membership->services().hosting.findings);
     membership->services().transfers.awaits_import = options.awaits_import;
     membership->clients().set_limit(options.clients_max);
@@ -213,12 +215,16 @@ struct clustered_actor_system::parts {
     return *membership;
   }
 
-  // A running cluster replies at once, but may need some seconds to admit the node.
-  void await_cluster() {
+  // A running cluster replies at once, but may need some seconds to admit the node. After a restart
+  // of all nodes, it still lists their former incarnations, which send no records.
+  void await_cluster(const std::string& type) {
     const duration silent_at = platform->transport().now() + first_reply_timeout;
     const auto is_known = [&] {
-      return membership->services().shards.is_in_memory({}).has_value() ||
-             (platform->transport().now() >= silent_at && !membership->may_have_cluster());
+      const cluster::node_services& services = membership->services();
+      if (const std::optional<bool> is_in_memory = services.shards.is_in_memory(type)) {
+        return !*is_in_memory || services.journals.has_all_records();
+      }
+      return platform->transport().now() >= silent_at && !membership->may_have_cluster();
     };
     if (!detail::worker::is_worker_thread()) {
       platform->wait_until(is_known, admission_timeout);

@@ -66,8 +66,8 @@ class node_hosting {
   /// Of the test kit: they come before and after the start of a hosted type.
   std::function<void(sharding_options& options)> adapt_options;
   std::function<void(const std::string& type)> await_type;
-  /// Blocks until this node has joined its cluster, or has found none that runs.
-  std::function<void()> await_cluster;
+  /// Blocks until this node knows whether a running cluster has the copies of a type in memory.
+  std::function<void(const std::string& type)> await_cluster;
   std::shared_ptr<storage_findings> findings = std::make_shared<storage_findings>();
 
   /// The names of a type's values, and then those of the other hosted types, to which it may send.

@@ -306,9 +306,7 @@ bool is_consistent(const copy_table& copies, const shard_table& shards) noexcept
 bool has_stores_in_memory(const replicated_type& type) {
   const auto present =
       std::ranges::find_if(type.stores, [](const store_row& each) { return each.member != 0; });
-  return present != type.stores.end()
-             ? !present->is_durable
-             : !type.stores.empty() && std::ranges::none_of(type.stores, &store_row::is_durable);
+  return present != type.stores.end() && !present->is_durable;
 }
 
 }  // namespace casty::cluster

@@ -62,7 +62,7 @@ struct replicated_type {
   friend bool operator==(const replicated_type&, const replicated_type&) = default;
 };
 
-/// The present stores decide. After a restart of all nodes, the absent ones do.
+/// Only the present stores count, because an absent one has lost its memory.
 [[nodiscard]] bool has_stores_in_memory(const replicated_type& type);
 
 using copy_table = std::map<std::string, replicated_type>;
