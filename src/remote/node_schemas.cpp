@@ -31,7 +31,8 @@ const wire::message_descriptor* descriptor_in(const wire::protocol_descriptor& d
 void report(actor_system& system, schema_mismatch found, const std::string& moved_name) {
   found.field = moved_name.empty() ? found.field : moved_name;
   system.log().warning(
-      "a message type has another schema on another node, so its messages are lost",
+      "a message type has another schema on another node, so its messages are lost; during a "
+      "rolling update, only add last fields, or use a new message type",
       {{"type", found.type}, {"address", found.address}, {"reason", found.field}});
   system.event_stream().publish(found);
 }

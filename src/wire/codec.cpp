@@ -24,9 +24,10 @@ void throw_unreadable(const type_label& stored, const type_label& expected) {
                 std::string(stored.name) + " has version " + std::to_string(stored.version) +
                     ", the newest known version is " + std::to_string(expected.version));
   }
-  throw error(errc::schema_mismatch, schema_without_mark(stored.description) +
-                                         " cannot be read as " +
-                                         schema_without_mark(expected.description));
+  throw error(errc::schema_mismatch,
+              schema_without_mark(stored.description) + " cannot be read as " +
+                  schema_without_mark(expected.description) +
+                  "; undo that change, or give the type a new version and an upcaster");
 }
 
 }  // namespace casty::wire::detail

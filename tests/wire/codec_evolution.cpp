@@ -105,7 +105,7 @@ TEST_CASE("wire/codec: an upcaster reads all layouts of the previous version") {
 TEST_CASE("wire/codec: an unreadable value throws, with both layouts") {
   CHECK(refusal<one::Deposited>(two::Deposited{}) ==
         "casty: schema_mismatch: Deposited/1{i64,text,list<two::Note/1{text}>} cannot be read as "
-        "Deposited/1{i64}");
+        "Deposited/1{i64}; undo that change, or give the type a new version and an upcaster");
   wire::byte_buffer buffer;
   wire::encode(buffer, four::Deposited{});
   CHECK_THROWS_WITH_AS(

@@ -327,9 +327,10 @@ void entity_snapshots::become_partial(const entity_base& entity, const entity_lo
       [&](std::set<const void*>& logged) { return logged.insert(&label).second; });
   if (is_first) {
     logger(&system).warning(
-        is_partial_ ? "a later program has stored more than this one reads; such entities save no "
-                      "snapshot and delete no event"
-                    : "a later program has stored more than this one reads; the next snapshot "
+        is_partial_ ? "another program has stored more than this one reads; such entities save no "
+                      "snapshot and delete no event; if you have removed a field for good, set "
+                      "drops_unknown_fields"
+                    : "another program has stored more than this one reads; the next snapshot "
                       "drops that",
         {{"entity", log.id()},
          {"type", label.name},
