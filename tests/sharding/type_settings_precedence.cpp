@@ -218,7 +218,7 @@ TEST_CASE("sharding/type_settings: each option of a hosted type has its preceden
   const std::vector<row> table{
       {"num_shards", 100, 4, 5, 6, 100},
       {"prefix_bytes", 6, 6, 6, 2, 0},
-      {"checks_prefix", 1, 1, 1, 0, 0},
+      {"checks_prefix", 1, 1, 1, 1, 0},
       {"expects_events", 1, 0, 1, 1, 0},
       {"passivate_after", 120, 120, 120, 7, 0},
       {"replicas", 2, 3, 4, 5, 0},

@@ -77,7 +77,9 @@ TEST_CASE("persistence/entity_base: skipped fields are logged once for their typ
   (void)bank.run<First>(1, {});
 
   REQUIRE(bank.log.size() == 1);
-  CHECK(bank.log[0].ends_with("such entities save no snapshot and delete no event"));
+  CHECK(bank.log[0].ends_with(
+      "such entities save no snapshot and delete no event; if you have removed a field for good, "
+      "set drops_unknown_fields"));
 }
 
 TEST_CASE("persistence/entity_base: drops_unknown_fields lets an older program save snapshots") {
