@@ -135,7 +135,9 @@ std::uint32_t checker::running_attempts(std::size_t process, millis time) const 
 void checker::check_outcome(const call_record& call) {
   const std::int64_t outcomes = call.answered + call.unanswered;
   const bool is_dropped = call.dropped_at != never;
-  if (is_dropped && call.plan.lists_unanswered) {
+  if (call.drop == drop_result::confirmed_for_outcome) {
+    expect(outcomes == 0, "a dropped outcome does not arrive", call);
+  } else if (is_dropped && call.plan.lists_unanswered) {
     expect(call.unanswered == 1 && outcomes == 1 && call.drop == drop_result::confirmed,
            "a drop delivers unanswered", call);
   } else if (is_dropped) {

@@ -37,7 +37,13 @@ struct attempt_record {
   millis ends = {};  ///< if its process lives that long
 };
 
-enum class drop_result : std::uint8_t { none, unknown, confirmed, confirmed_without_outcome };
+enum class drop_result : std::uint8_t {
+  none,
+  unknown,
+  confirmed,
+  confirmed_without_outcome,
+  confirmed_for_outcome  // the call had ended, and its outcome was still stored
+};
 
 struct call_record {
   call_plan plan;

@@ -239,6 +239,9 @@ void call_world::drop(std::size_t id) {
     record.dropped_at = now();
     record.drop = contains(page, "no outcome") ? drop_result::confirmed_without_outcome
                                                : drop_result::confirmed;
+    if (contains(page, "the dropped item was that outcome")) {
+      record.drop = drop_result::confirmed_for_outcome;
+    }
   }
 }
 
