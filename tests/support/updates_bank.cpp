@@ -71,7 +71,8 @@ casty::behavior<Deposit> account(const std::string& id, const casty::journal& jo
               command.reply_to.tell(receipt_of(state));
               return behaviors::same;
             }
-            command.reply_to.tell(receipt_of(after(state, event_of(command))));
+            // Older nodes ask for deposits, so the new field of the reply keeps its default.
+            command.reply_to.tell(Receipt{after(state, event_of(command)).deposits});
             return behaviors::persisted(event_of(command));
           }),
       .snapshots = {.events = 20}});
