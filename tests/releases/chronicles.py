@@ -70,9 +70,10 @@ def check_export(cluster):
 class Chronicles:
     """All entries of the chronicles. history.json has the fields."""
 
-    def __init__(self, times=(), snapshots=()):
+    def __init__(self, times=(), snapshots=(), replayed=()):
         self.times = dict(times)  # the commit time of each text, in seconds since 1970
         self.snapshots = dict(snapshots)  # by chronicle: the entry that its snapshot has
+        self.replayed = list(replayed)  # either release may have computed their states
 
     def plant(self, cluster):
         """Leaves a dropped type, commit times and a snapshot. All nodes have one release."""
@@ -95,6 +96,11 @@ class Chronicles:
         node = cluster.any_node()
         for chronicle, entry in self.snapshots.items():
             found = ask(node, f"read {chronicle}")
+            # Release 0.7 replays the events in place of a snapshot that has names.
+            if entry.endswith("@current") and node.version.name != "current":
+                self.replayed.append(chronicle)
+            if chronicle in self.replayed:
+                found, entry = [each.split("@")[0] for each in found], entry.split("@")[0]
             check(len(found) == 2 and found[0] == entry,
                   f"{chronicle} has the entries {found}, but its snapshot has {entry}")
         for chronicle in SHORT:
