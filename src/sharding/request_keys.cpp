@@ -62,14 +62,13 @@ request_key key_of_caller(std::string_view key) {
 
 std::uint64_t hash_of_fields(byte_view fields) { return first_of_sha256(fields)[0]; }
 
-// The lowest three bits of a `schema` are flags.
 std::uint64_t hash_of_enumerators(std::string_view description,
                                   const wire::detail::type_names* names) {
   std::string words;
   if (const wire::form_tree forms(description, names); forms.root() != nullptr) {
     append_enumerators(words, *forms.root());
   }
-  return words.empty() ? 0 : hash_of_fields(std::as_bytes(std::span(words))) << 3U;
+  return words.empty() ? 0 : hash_of_fields(std::as_bytes(std::span(words)));
 }
 
 void append_key(std::string& entity, const request_key& key) {

@@ -43,6 +43,9 @@ constexpr std::size_t keys_record_bytes = std::size_t{1} << 20U;
 
 // The key of a read follows a marker with the same hash and this `schema`; real ones are odd or 0.
 constexpr std::uint64_t read_marker_schema = 2;
+// A further marker has `key_kind::enumerators` as its `fields`. Release 0.7 takes it for a key,
+// which the real one then replaces.
+constexpr std::uint64_t enumerators_marker_schema = 4;
 
 // A key with this bit flipped in its `schema` has the hash of `fields_with_entities`.
 constexpr std::uint64_t entity_refs_bit = 4;
@@ -59,6 +62,22 @@ std::uint64_t fields_with_entities(const request_scope& request, const void* mes
   return checksum(bytes.view(), fields);
 }
 
+std::uint32_t enumerators_in(const request_scope& request) {
+  return static_cast<std::uint32_t>(request.operations().enumerators());
+}
+
+// The hash has the numbers of enumerators, and the sender may have other ones than this node.
+request_key local_key(const request_scope& request, const void* message) {
+  request_key key = request.key();
+  if (request.operations().enumerators() != 0) {
+    const hashed_fields fields = request.operations().hash_first_fields(message, all_fields);
+    if (fields.schema(wire::fingerprint_of_text(request.operations().description)) == key.schema) {
+      key.fields = fields.hash;
+    }
+  }
+  return key;
+}
+
 // Compares a stored key with the first `count` fields of the request, whose key would have this
 // `schema` and hash. Nothing if the stored key has another schema.
 std::optional<bool> differ(const key_entry& known, const request_scope& request,
@@ -70,10 +89,13 @@ std::optional<bool> differ(const key_entry& known, const request_scope& request,
 }
 
 // The message may have gained last fields since the key was stored. Its schema was then the present
-// one without these fields. The sender may also have other enumerators than this node, and a key of
-// release 0.7 names none. After any other change, the fields cannot be compared.
+// one without these fields. After any other change, the fields cannot be compared.
 bool has_other_fields(const key_entry& known, const request_scope& request, const void* message) {
-  if (const auto found = differ(known, request, message, request.key(), all_fields)) [[likely]] {
+  if (known.kind.enumerators != 0 && known.kind.enumerators != enumerators_in(request)) {
+    return false;
+  }
+  const request_key own = local_key(request, message);
+  if (const auto found = differ(known, request, message, own, all_fields)) [[likely]] {
     return *found;
   }
   const std::string_view description = request.operations().description;
@@ -83,12 +105,10 @@ bool has_other_fields(const key_entry& known, const request_scope& request, cons
     const std::string_view last = schema.root()->parts[count - 1]->text;
     const std::string earlier = std::string(description.begin(), last.end()) + '}';
     const hashed_fields fields = request.operations().hash_first_fields(message, count);
-    const std::uint64_t plain = fields.schema(wire::fingerprint_of_text(earlier));
-    for (const std::uint64_t each : {plain, plain ^ request.operations().enumerators()}) {
-      const request_key key{.schema = each, .fields = fields.hash};
-      if (const auto found = differ(known, request, message, key, count)) {
-        return *found;
-      }
+    const request_key key{.schema = fields.schema(wire::fingerprint_of_text(earlier)),
+                          .fields = fields.hash};
+    if (const auto found = differ(known, request, message, key, count)) {
+      return *found;
     }
   }
   return false;
@@ -96,6 +116,10 @@ bool has_other_fields(const key_entry& known, const request_scope& request, cons
 
 void append_stored_key(keys_record& record, const key_entry& known) {
   const auto [high, low] = known.key;
+  if (known.kind.enumerators != 0) {
+    record.keys.push_back(
+        {high, low, known.time, {}, enumerators_marker_schema, known.kind.enumerators});
+  }
   if (known.kind.budget == key_budget::reads) {
     record.keys.push_back({high, low, known.time, {}, read_marker_schema});
   }
@@ -166,9 +190,10 @@ bool key_records::is_half_full(key_budget budget, const message_limits& limits) 
 
 // It comes before the handler, which may move from the message.
 void key_records::note_compared_fields(const request_scope& request, const void* message) {
+  const std::uint64_t fields = local_key(request, message).fields;
   compared_fields_ = has_entity_refs(request)
-                         ? fields_with_entities(request, message, request.key().fields, all_fields)
-                         : request.key().fields;
+                         ? fields_with_entities(request, message, fields, all_fields)
+                         : fields;
 }
 
 bool key_records::settle(const request_scope& request, const void* message, key_budget budget,
@@ -219,7 +244,7 @@ stored_value key_records::add(const request_scope& request, request_records::rep
   const std::uint64_t schema =
       request.key().schema ^ (has_entity_refs(request) ? entity_refs_bit : 0);
   key_entry added{key, now, compared_fields_};
-  added.kind = {type_named(request.operations().name), {}, schema, budget};
+  added.kind = {type_named(request.operations().name), {}, schema, budget, enumerators_in(request)};
   if (given) {
     added.kind.reply = given->type;
     added.reply = given->bytes;
@@ -240,13 +265,19 @@ bool key_records::is_record(const stored_value& stored) {
 void key_records::restore(const stored_value& record) {
   const auto read = wire::decode_stored<keys_record>(record.type.label(), record.bytes);
   key_budget next_budget = key_budget::writes;
+  std::uint32_t next_enumerators = 0;
   for (const stored_key& each : read.keys) {
+    if (each.schema == enumerators_marker_schema) {
+      next_enumerators = static_cast<std::uint32_t>(each.fields);
+      continue;
+    }
     if (each.schema == read_marker_schema) {
       next_budget = key_budget::reads;
       continue;
     }
     key_entry found{{each.high, each.low}, each.time, each.fields, {.schema = each.schema}};
     found.kind.budget = std::exchange(next_budget, key_budget::writes);
+    found.kind.enumerators = std::exchange(next_enumerators, 0);
     if (!each.message.empty()) {
       found.kind.message = type_named(each.message);
     }

@@ -33,6 +33,7 @@ struct key_kind {
   std::optional<stored_type> reply = {};    // nothing: the handler gave none
   std::uint64_t schema = 0;
   key_budget budget = key_budget::writes;
+  std::uint32_t enumerators = 0;  // the lower half of `enumerators_of`
 
   friend bool operator==(const key_kind&, const key_kind&) = default;
 };

@@ -118,8 +118,8 @@ template <class Message>
 [[nodiscard]] std::uint64_t hash_of_enumerators(std::string_view description,
                                                 const wire::detail::type_names* names);
 
-/// A part of the `schema` of a key, because its hash has the numbers of enumerators, which may mean
-/// other ones in another program. 0 for a request without enumerators.
+/// An entity stores it with a key, whose hash has the numbers of enumerators. In another program,
+/// they may mean other ones. 0 for a request without enumerators.
 template <class Message>
 [[nodiscard]] std::uint64_t enumerators_of() {
   if constexpr (wire::description_of<Message>.find("enum<") == std::string_view::npos) {

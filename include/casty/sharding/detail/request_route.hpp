@@ -76,7 +76,7 @@ template <class Message>
 [[nodiscard]] request_key with_fields(request_key key, const Message& request) {
   const hashed_fields fields =
       detail::hash_first_fields<Message>(__builtin_addressof(request), all_fields);
-  key.schema = fields.schema(wire::fingerprint_of<Message>) ^ detail::enumerators_of<Message>();
+  key.schema = fields.schema(wire::fingerprint_of<Message>);
   key.fields = fields.hash;
   return key;
 }
