@@ -121,7 +121,7 @@ def the_manual_finds_and_corrects_failures(service):
 
 
 def mistakes_change_nothing(service):
-    wanted = '{"status": "none"}'
+    wanted = '{"status": "none", "note": "by hand"}'
     end(begin("entity", "bookings", "117", "--send", "Correct", wanted), 2, "with --yes")
     end(begin("entity", "bookings", "117", wanted), 2, "--send")
     end(begin("entity", "booking", "117", "--send", "Forget", "--yes"), 1, "nothing was changed")
@@ -142,14 +142,15 @@ def mistakes_change_nothing(service):
     send("117", "Note", status=1, error="crm::Note, mail::Note")
     send("117", "crm::Note", json.dumps({"text": "x" * 60_000}), error="has stored nothing")
     send("117", "crm::Note", json.dumps({"text": "x" * 70_000}), status=2, error="64 KiB")
-    send("typo", "Book", wanted, status=1, error="--create")
+    send("typo", "Book", '{"status": "none"}', status=1, error="--create")
+    send("117", "Correct", '{"status": "none"}', status=1, error="the field is missing")
     check(send("1", "Correct", wanted, status=1, error="rejected") == '"not_failed"\n', "no reason")
     for path in ("/send", "/api/send", "/api/entity", "/api/entity-data"):
         observe(0, path + "?type=bookings&id=117&action=send&item=Forget&message=Forget&json={}")
 
     reply = json.loads(send("117", "Correct", wanted, "--json"))
     check((reply["outcome"], reply["reply"]) == ("done", "none"), reply)
-    check('"note":"manual"' in end(begin("entity", "bookings", "117", "--show")), "no default")
+    check('"note":"by hand"' in end(begin("entity", "bookings", "117", "--show")), "no note")
 
 
 def parallel_corrections_get_their_outcomes(service):
