@@ -115,18 +115,18 @@ bool deliver_to_borrower(worker& routing, envelope* message) noexcept {
 // Messages of the held actor to an actor of this worker may still be in this worker's inbox. The
 // same holds for an actor that migrates to this worker. The cell of an actor that has ended may
 // belong to another system, so this worker makes that dead letter, after the turn.
-void idle_routing_actor::post_through_inbox(envelope* message) noexcept {
+void idle_routing_actor::post_through_inbox(worker& sender, envelope* message) noexcept {
   const cell* const receiver = message->actor;
   const bool is_urgent = message->kind == envelope_kind::urgent;
   attach_trace(message);
-  if (home_of(receiver) == sender_->inbox || load(receiver->generation) != message->generation) {
+  if (home_of(receiver) == sender.inbox || load(receiver->generation) != message->generation) {
     const actor_handle to{message->actor, message->generation, 0};
-    send_to(*sender_->inbox, message);
+    send_to(*sender.inbox, message);
     if (load(receiver->permits) == drops_in_transit) [[unlikely]] {
       close_transit(to);
     }
     if (is_urgent) {
-      sender_->end_turn_early();
+      sender.end_turn_early();
     }
   } else {
     push_to_other_worker(message);
@@ -134,7 +134,6 @@ void idle_routing_actor::post_through_inbox(envelope* message) noexcept {
       interrupt_worker_of(receiver);
     }
   }
-  release();
 }
 
 }  // namespace casty::detail

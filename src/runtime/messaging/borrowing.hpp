@@ -75,7 +75,8 @@ class idle_routing_actor {
     if (__atomic_load_n(&receiver->owner, __ATOMIC_ACQUIRE) != sender_->inbox ||
         load(receiver->generation) != message->generation || (receiver->flags & watchful) != 0 ||
         !sender_->inbox->empty()) [[unlikely]] {
-      post_through_inbox(message);
+      post_through_inbox(*sender_, message);
+      release();
       return;
     }
     release();  // later messages of the held actor wait in the inbox
@@ -94,7 +95,8 @@ class idle_routing_actor {
       request_routing(routing);
     }
   }
-  void post_through_inbox(envelope* message) noexcept;
+  // Static, so that this object can stay in registers.
+  static void post_through_inbox(worker& sender, envelope* message) noexcept;
 
   worker* sender_;
   worker_inbox* held_ = nullptr;
