@@ -257,7 +257,7 @@ type_settings resolve(clustered_actor_system& node, std::string_view type,
         {{"type", config.type}});
   }
   choose_walk(settings, config, code);
-  settings.checks_names = !code.starts_empty;
+  settings.searches_for_prefix = !code.starts_empty;
   return settings;
 }
 

@@ -53,7 +53,7 @@ struct type_settings {
   bool replays_in_background = false;
   double walk_share = 0;
 
-  bool checks_names = false;    // see prefix_check.hpp
+  bool searches_for_prefix = false;  // see prefix_check.hpp
   bool expects_events = false;  // see `type_storage::end_event_check`
 };
 

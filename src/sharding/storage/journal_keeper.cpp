@@ -154,7 +154,7 @@ class keeper {
                                 (request.is_refused && token->is_closing)))) {
         co_return admission{.status = {errc::unavailable, "the shard moves to another node"}};
       }
-      if (settings_.guard.checks_prefix) {
+      if (settings_.guard.records_prefix) {
         auto checking = check_prefix(store);
         if (journal_status status = co_await checking; status.failed()) {
           co_return admission{.status = std::move(status)};
@@ -221,7 +221,7 @@ class keeper {
     } catch (const error& failed) {
       co_return journal_status{failed.code(), failed.what()};
     }
-    settings_.guard.checks_prefix = false;
+    settings_.guard.records_prefix = false;
     if (!mismatch_.empty()) {
       ctx_.log().error("the entities of a type cannot start", {{"reason", mismatch_}});
       report(settings_.services->journals.self());

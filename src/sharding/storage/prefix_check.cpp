@@ -78,7 +78,7 @@ std::string check_prefix_in_file(streams::stream_source& file, const start_guard
   const auto* const own = contents.find(guard.type);
   if (own != nullptr && is_name_of_user(own->sample) && !guard.starts_empty &&
       (record ? is_left_behind(own->sample, prefix_in(*record, guard.type), prefix)
-              : guard.checks_names && !own->sample.starts_with(prefix))) {
+              : guard.searches_for_prefix && !own->sample.starts_with(prefix))) {
     return refusal_for(guard.type, prefix, own->sample);
   }
   file.save_note(name, stored_value::of(prefix_record{prefix}));
@@ -112,7 +112,7 @@ task<std::string> check_prefix_in_journal(detail::cell* self, journal store, sta
     if (is_left_behind(left, former, prefix) && !guard.starts_empty) {
       co_return refusal_for(guard.type, prefix, left);
     }
-  } else if (has_run && guard.checks_names && prefix == guard.type + '/') {
+  } else if (has_run && guard.searches_for_prefix && prefix == guard.type + '/') {
     auto checking = check_prefix_in_stream(self, store, guard.type, prefix);
     if (std::string refusal = co_await checking; !refusal.empty()) {
       co_return refusal;

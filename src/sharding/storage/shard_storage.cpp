@@ -179,8 +179,8 @@ std::unique_ptr<shard_storage> choose_storage(clustered_actor_system& node,
       .is_data = is_data_protocol(type.protocol),
       .starts_empty = settings.starts_empty,
       .name_prefix = settings.name_prefix,
-      .checks_prefix = settings.name_prefix && settings.form != type_form::singleton,
-      .checks_names = settings.checks_names,
+      .records_prefix = settings.name_prefix && settings.form != type_form::singleton,
+      .searches_for_prefix = settings.searches_for_prefix,
       .renaming = std::move(renaming)};
   if (const journal_status status =
           settings.journal ? guard.check(*settings.journal) : journal_status();

@@ -69,7 +69,7 @@ journal_status start_guard::check(const journal& store) const {
   if (source != nullptr && (!starts_empty || services->transfers.awaits_import)) {
     status = check_forms(source->contents());
   }
-  if (!status.failed() && source != nullptr && is_replicated && checks_prefix) {
+  if (!status.failed() && source != nullptr && is_replicated && records_prefix) {
     if (std::string refusal = check_prefix_in_file(*source, *this); !refusal.empty()) {
       services->copies.refuse(type);
       status = {errc::bad_argument, std::move(refusal)};

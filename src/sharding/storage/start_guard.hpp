@@ -32,8 +32,8 @@ struct start_guard {
   bool starts_empty;
   std::optional<std::string> name_prefix;
   // See prefix_check.hpp.
-  bool checks_prefix = false;
-  bool checks_names = false;
+  bool records_prefix = false;
+  bool searches_for_prefix = false;
   std::shared_ptr<rename_guard> renaming = {};  // null if the type may begin empty
 };
 

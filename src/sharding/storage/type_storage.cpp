@@ -49,7 +49,7 @@ type_storage::type_storage(clustered_actor_system& node, detail::shard_type_opti
               .is_singleton = meter->is_singleton,
               .name_prefix = settings.name_prefix,
               .descendant_separator = settings.descendant_separator},
-      checks_names_(settings.checks_names),
+      searches_for_prefix_(settings.searches_for_prefix),
       lacks_events_(settings.expects_events),
       passivates_all_(settings.passivates_all),
       tokens_(type.num_shards) {

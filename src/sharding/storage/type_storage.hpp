@@ -71,7 +71,7 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   }
   /// See prefix_check.hpp.
   [[nodiscard]] bool checks_prefix_in_streams() const noexcept {
-    return checks_names_ && layout_.has_streams();
+    return searches_for_prefix_ && layout_.has_streams();
   }
   /// The journal that an actor names to have its events in the parts.
   [[nodiscard]] journal named_journal() const { return journal_ ? *journal_ : in_memory_journal(); }
@@ -131,7 +131,7 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   const cluster::node_services* services_;
   std::optional<journal> journal_;  // of the options
   storage_layout layout_;
-  bool checks_names_;
+  bool searches_for_prefix_;
   std::unique_ptr<type_limits> limits_;
   std::unique_ptr<walk_signals> walk_ = std::make_unique<walk_signals>();
   std::atomic<bool> has_other_journal_ = false;
