@@ -96,6 +96,7 @@ class program {
     options.snapshots = {.events = 1, .keep = 2, .deletes_events = true};
     if (type == "vouchers") {
       options.name_prefix = "coupons/";
+      options.starts_empty = true;  // it is renamed without an export
     }
     auto hosted = node_.host(known.at(type), notebook(), options);
     hosted.project("count", [this](std::uint32_t /*part*/) {

@@ -153,6 +153,18 @@ class Transfers(ServiceTest):
         model.notes.update({each: [] for each in ("1", "10", "11", "2")})
         model.check(target)
 
+    def test_an_import_needs_all_pinned_files_unless_omissions_are_allowed(self):
+        source = Service(self, "pinned", nodes=2).start()
+        Model(self).write(source, "first")
+        source.stop()
+        target = Service(self, "pinned", awaits_import=True).start()
+        first = str(source.files[0])
+
+        self.assert_refused(target, "in the files of 2 nodes", "import", first)
+        done = target.casty("cluster", "import", "--allow-omissions", first)
+
+        self.assertRegex(done.stdout, r"imported entities: [1-9]")
+
     def test_a_damaged_archive_fails_its_check_and_its_import(self):
         model = self.exported()
         self.assertIn("checksums match", self.casty("journal", "check", "--file", "archive").stdout)
