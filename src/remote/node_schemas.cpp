@@ -138,10 +138,12 @@ bool node::deliver_with_plan(const detail::actor_handle& to, std::uint64_t finge
       with_names != nullptr ? with_names : found->plan;
   const bool is_first = sender.sent_as.insert_or_assign(ours.fingerprint, fingerprint).second;
   if (is_first && !plan->unknown_field().empty()) {
-    system_.log().info("a message type has more fields on another node, which this node ignores",
-                       {{"type", ours.name},
-                        {"address", sender.identity.address},
-                        {"field", plan->unknown_field()}});
+    system_.log().info(
+        "a message type has more fields on another node; they must keep their defaults until this "
+        "node is updated",
+        {{"type", ours.name},
+         {"address", sender.identity.address},
+         {"field", plan->unknown_field()}});
     // A ref that has come in a message needs no lookup. No lookup has the number 0.
     wire::byte_buffer notice;
     write_opcode(notice, opcode::resolved);

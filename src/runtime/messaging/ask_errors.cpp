@@ -259,7 +259,9 @@ std::string text_of(const ask_failure& failure) {
   }
   const errc cause = is_given(failure) ? errc{} : failure.code;
   if (cause == errc::schema_mismatch && failure.operations->has_entity_id) {
-    reason = "that node cannot read the request, or the entity's events; its log has the schemas";
+    reason =
+        "that node has another schema for the request, its reply, or the entity's events; its log "
+        "has the schemas";
   }
   if (cause == errc::system_terminated && failure.operations->has_entity_id) {
     reason.clear();  // the state of the shard is not the cause
