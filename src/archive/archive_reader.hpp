@@ -47,6 +47,10 @@ class archive_reader {
   [[nodiscard]] const manifest* content() const noexcept {
     return manifest_ ? &*manifest_ : nullptr;
   }
+  /// Of all values in the file, by their ids.
+  [[nodiscard]] const std::map<std::int64_t, stored_type>& labels() const noexcept {
+    return types_;
+  }
   /// The replicated types that have entities in a journal. The reader does not return these.
   [[nodiscard]] const std::vector<std::string>& copied_types() const noexcept {
     return copied_types_;

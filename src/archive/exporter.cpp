@@ -11,6 +11,7 @@
 #include "archive/dormant_data.hpp"
 #include "archive/projection_probe.hpp"
 #include "core/reject_if.hpp"
+#include "persistence/entities/stored_names.hpp"
 
 namespace casty::archive {
 
@@ -107,6 +108,9 @@ void exporter::check_types() {
     }
     manifest_.system = each.layout.system;
     manifest_.types.push_back(each.layout);
+    if (const auto kind = client_->services().hosting.kinds.get()[type].lock()) {
+      manifest_.names[type] = kind->names->record();
+    }
   }
   std::string text = "types cannot be exported; change them, or leave them out with --skip TYPE";
   for (const std::string& each : problems) {

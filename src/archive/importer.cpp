@@ -38,6 +38,7 @@ task<archive_summary> importer::run(std::vector<std::string> paths) {
   routes_ = std::make_unique<import_routes>(parts_, std::move(journals), options_);
   for (archive_reader& each : files_) {
     routes_->add_file(each);
+    check_names(each);
   }
   routes_->check_pinned_files();
   for (plan_ = std::make_unique<import_plan>(*routes_); plan_->continue_routing();) {
@@ -175,6 +176,27 @@ void importer::check_types() const {
     reject_if(!plan_->fills(each.layout) && each.layout.is_durable() && !routes_->is_skipped(type),
               "the import has no data of '" + type +
                   "'; to open that type as it is, name it with --skip");
+  }
+}
+
+// `host` has checked an empty storage, so the import repeats that check for the archive.
+void importer::check_names(const archive_reader& file) const {
+  if (file.content() == nullptr) {
+    return;
+  }
+  for (const auto& [former, record] : file.content()->names) {
+    const std::string type = routes_->new_name(former);
+    const auto kind = client_->services().hosting.kinds.get()[type].lock();
+    if (kind == nullptr || routes_->is_skipped(former) || routes_->is_skipped(type)) {
+      continue;
+    }
+    detail::names_check check(*kind, stored_value::of(record));
+    for (const auto& [id, label] : file.labels()) {
+      check.note_stored(label);
+    }
+    if (!check.refusal().empty()) {
+      throw error(errc::schema_mismatch, file.path() + ": " + check.refusal());
+    }
   }
 }
 

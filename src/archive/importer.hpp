@@ -32,6 +32,7 @@ class importer {
   /// See the constructor of `import_routes`.
   [[nodiscard]] task<std::vector<std::size_t>> find_journals();
   void check_types() const;
+  void check_names(const archive_reader& file) const;
   /// The same for a repetition of the command.
   [[nodiscard]] std::uint64_t choose_id() const;
   [[nodiscard]] task<void> check_empty();

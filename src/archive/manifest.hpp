@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "persistence/entities/names_check.hpp"
 #include "sharding/storage/part_messages.hpp"
 #include "sharding/storage/storage_layout.hpp"
 #include "wire/fixed_name.hpp"
@@ -78,6 +79,8 @@ struct manifest {
   /// By type: the projections that had handled all events of a final export.
   std::map<std::string, std::vector<std::string>> finished_projections = {};
   archive_digests digests = {};
+  /// By the hosted types of the exporting node. Values of release 0.7 have no other names.
+  std::map<std::string, detail::names_record> names = {};
 };
 
 [[nodiscard]] inline content_digest digest_of_manifest(const stored_value& stored) {

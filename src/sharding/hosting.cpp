@@ -110,6 +110,7 @@ shard_actors host_entities(clustered_actor_system& node, std::string_view name,
   }
   const std::shared_ptr<const observe::known_names> names(code, &code->names);
   services.hosting.names.change([&](auto& types) { types[type] = names; });
+  services.hosting.kinds.change([&](auto& types) { types[type] = kind; });
   enlist(services_of(node)->measures.hosted_types, kind->meter);
   if (services.hosting.await_type) {
     services.hosting.await_type(type);

@@ -23,6 +23,9 @@
 namespace casty {
 struct cluster_options;
 struct sharding_options;
+namespace detail {
+struct entity_kind;
+}  // namespace detail
 namespace sharding {
 struct opening_type;
 }  // namespace sharding
@@ -76,6 +79,7 @@ class node_hosting {
   /// By the name of the type.
   detail::locked<std::map<std::string, std::weak_ptr<sharding::opening_type>, std::less<>>> opening;
   detail::locked<std::map<std::string, std::shared_ptr<const observe::known_names>>> names;
+  detail::locked<std::map<std::string, std::weak_ptr<const detail::entity_kind>>> kinds;
 
  private:
   [[nodiscard]] journal open_checked(storage_engine engine, const std::string& place,

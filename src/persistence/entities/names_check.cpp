@@ -224,7 +224,7 @@ void names_check::refuse(const conflict& found, const std::string& reason) {
   refusal_.append(found.is_unreadable ? remedy_for_unreadable : remedy_for(stored.role));
 }
 
-std::optional<stored_value> names_check::new_record() const {
+names_record names_check::merged_record() const {
   names_record next;
   for (std::size_t at = 0; at < stored_.size(); ++at) {
     if (std::ranges::count(conflicts_, at, &conflict::position) == 0) {
@@ -258,6 +258,11 @@ std::optional<stored_value> names_check::new_record() const {
              });
     }));
   }
+  return next;
+}
+
+std::optional<stored_value> names_check::new_record() const {
+  const names_record next = merged_record();
   return next.types == stored_ ? std::nullopt : std::optional(stored_value::of(next));
 }
 

@@ -113,6 +113,7 @@ bool stored_names::keep_result(const names_check& check) {
     return false;
   }
   refusal_ = check.refusal();
+  names_ = check.merged_record();
   snapshots_ = check.snapshots();
   readable_caches_ = check.readable_caches();
   has_new_cache_ = check.has_new_cache();

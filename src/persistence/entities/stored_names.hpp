@@ -45,6 +45,8 @@ class stored_names {
   [[nodiscard]] bool has_same_names(const entity_code& code, const stored_type& snapshot) const;
   /// See `names_check`. False before the check.
   [[nodiscard]] bool has_new_cache() const noexcept { return is_checked_ && has_new_cache_; }
+  /// The record that the storage has since the check. Empty before it.
+  [[nodiscard]] names_record record() const { return is_checked_ ? names_ : names_record(); }
 
  private:
   [[nodiscard]] task<void> search_values(cell* self, journal store, names_check* check) const;
@@ -58,6 +60,7 @@ class stored_names {
   std::atomic<bool> is_checked_ = false;
   // Constant once `is_checked_` is set.
   std::string refusal_;
+  names_record names_;
   misread_snapshots snapshots_;
   std::vector<stored_type> readable_caches_;
   bool has_new_cache_ = false;

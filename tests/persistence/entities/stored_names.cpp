@@ -291,6 +291,30 @@ TEST_CASE("wire/label_marks: the names reach the cluster that imports an archive
   });
 }
 
+TEST_CASE("archive/importer: a program that would misread values without a mark is refused") {
+  const support::folder files;
+  const std::string path = files.file("orders.archive");
+  OrderCluster source{.first = original()};
+  source.run("postgresql:///orders", [&](simulation::cluster& c) {
+    casty::stored_value event = casty::stored_value::of(Became{original_status::paid});
+    event.type = casty::stored_type(casty::wire::label_of<Became<original_status>>);
+    c[0].system().storage()->persist("orders/17", 0, {event}, casty::ignored);
+    c.run_for(1s);
+    (void)c[0].system().export_archive(path).get();
+  });
+
+  OrderCluster changed{.first = inserted(), .awaits_import = true};
+  changed.run("sqlite:events", [&](simulation::cluster& c) {
+    CHECK_THROWS_WITH((void)c[0].system().import_archive({path}).get(),
+                      Contains("'orders' would misread its stored Became"));
+  });
+  OrderCluster same{.first = original(), .awaits_import = true};
+  same.run("sqlite:events", [&](simulation::cluster& c) {
+    (void)c[0].system().import_archive({path}).get();
+    CHECK(c[0].system().ask<Read>(orders["17"]).get() == 1);
+  });
+}
+
 // Its state is the number in its last event.
 template <class Event>
 casty::behavior<Order> older_order(const casty::journal& journal, Event written) {
