@@ -1,5 +1,6 @@
 #include "cluster/node/default_data_dir.hpp"
 
+#include <algorithm>
 #include <filesystem>
 #include <optional>
 #include <string>
@@ -9,6 +10,7 @@
 #include "cluster/node/store_options.hpp"
 #include "cluster/services/node_hosting.hpp"
 #include "cluster/services/storage_place.hpp"
+#include "core/reject_if.hpp"
 #include "persistence/folders.hpp"
 #include "persistence/sqlite/file_lock.hpp"
 
@@ -20,6 +22,11 @@ void require_data_dir(const std::string& folder, const std::error_code& failed) 
   if (failed) {
     throw error(errc::unavailable, "data_dir '" + folder + "': " + failed.message());
   }
+}
+
+node_addresses addresses_of(const cluster_options& options) {
+  const std::string listening = options.host + ':' + std::to_string(options.port);
+  return {listening, options.advertise.empty() ? listening : options.advertise};
 }
 
 // The folder is named after the file. If it did not follow the node, a mistyped `storage` would
@@ -78,8 +85,7 @@ bool derives_data_dir(const cluster_options& options) {
 }
 
 std::string prepare_default_data_dir(const cluster_options& options, const logger& log) {
-  const std::string listening = options.host + ':' + std::to_string(options.port);
-  const node_addresses own{listening, options.advertise.empty() ? listening : options.advertise};
+  const node_addresses own = addresses_of(options);
   std::string folder = choose_folder(options, own);
   if (folder.empty()) {
     return folder;
@@ -94,6 +100,26 @@ std::string prepare_default_data_dir(const cluster_options& options, const logge
     record_addresses(folder, own);
   }
   return folder;
+}
+
+void check_owner_of_data_dir(const cluster_options& options) {
+  const std::string own = addresses_of(options).advertised;
+  const std::string owner = recorded_addresses(options.data_dir).advertised;
+  const bool has_other_seeds = std::ranges::any_of(
+      options.seed_nodes, [&own](const std::string& each) { return each != own; });
+  reject_if(!has_other_seeds && options.port != 0 && !owner.empty() && owner != own,
+            "data_dir '" + options.data_dir + "' belongs to the node " + owner +
+                ", but this node is " + own +
+                "; restore that address, or empty the folder if it is a copy, or if the node has "
+                "moved");
+}
+
+// A port that the system selects does not identify a node.
+void record_owner_of_data_dir(const cluster_options& options) {
+  const node_addresses own = addresses_of(options);
+  if (options.port != 0 && recorded_addresses(options.data_dir) != own) {
+    record_addresses(options.data_dir, own);
+  }
 }
 
 }  // namespace casty::cluster

@@ -19,4 +19,12 @@ namespace casty::cluster {
 [[nodiscard]] std::string prepare_default_data_dir(const cluster_options& options,
                                                    const logger& log);
 
+/// For a `data_dir` that the options name. A node without other seeds has no cluster to join, so
+/// with the agreed log of another address, it would take the node there for a member.
+///
+/// @throws  `casty::error` with bad_argument.
+void check_owner_of_data_dir(const cluster_options& options);
+/// Call it when the node has created that folder.
+void record_owner_of_data_dir(const cluster_options& options);
+
 }  // namespace casty::cluster

@@ -334,8 +334,13 @@ clustered_actor_system::clustered_actor_system(const cluster_options& options)
   auto network = std::make_unique<cluster::socket_platform>(*this, settled);
   if (cluster::derives_data_dir(options)) {
     settled.data_dir = cluster::prepare_default_data_dir(options, log());
+  } else if (!options.data_dir.empty()) {
+    cluster::check_owner_of_data_dir(options);
   }
   parts_ = std::make_unique<parts>(*this, settled, std::move(network));
+  if (!options.data_dir.empty()) {
+    cluster::record_owner_of_data_dir(options);
+  }
   parts::check_seed_names(*this, options);
   if (options.required_quorum != 0) {
     wait_for_members(options);

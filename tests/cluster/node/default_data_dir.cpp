@@ -86,6 +86,16 @@ TEST_CASE_FIXTURE(Machine, "cluster/node/default_data_dir: a single node may get
   CHECK(run() == "2");
 }
 
+TEST_CASE_FIXTURE(Machine, "cluster/node/default_data_dir: a chosen folder keeps its address") {
+  CHECK(run("e.db", "state") == "1");
+
+  port = 25521;
+
+  CHECK(run("e.db", "state").c_str() == Contains(":25520, but this node is"));
+  fs::remove_all(files.file("state"));
+  CHECK(run("e.db", "state") == "2");
+}
+
 TEST_CASE("cluster/node/default_data_dir: only a new advertised address deletes the agreed log") {
   const support::folder files;
   casty::actor_system system({.workers = 1, .log = casty::log_level::off});
