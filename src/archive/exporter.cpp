@@ -108,9 +108,6 @@ void exporter::check_types() {
     }
     manifest_.system = each.layout.system;
     manifest_.types.push_back(each.layout);
-    if (const auto kind = client_->services().hosting.kinds.get()[type].lock()) {
-      manifest_.names[type] = kind->names->record();
-    }
   }
   std::string text = "types cannot be exported; change them, or leave them out with --skip TYPE";
   for (const std::string& each : problems) {
@@ -126,6 +123,23 @@ void exporter::check_types() {
   if (has_plain_events) {
     note_omission(
         "Files of the nodes also have events of local actors, which are not in the archive.");
+  }
+}
+
+// A type whose journal was unavailable during `host` has not read its record of names yet.
+task<void> exporter::add_names() {
+  for (const auto& each : parts_.types()) {
+    const auto kind = client_->services().hosting.kinds.get()[each.first].lock();
+    if (kind == nullptr) {
+      continue;
+    }
+    if (!kind->names->is_checked()) {
+      auto checking = kind->names->check_in_journal(client_->self(), kind.get(), kind->journal);
+      if (const journal_status status = co_await checking; status.failed()) {
+        throw error(status.failure, status.detail);
+      }
+    }
+    manifest_.names[each.first] = kind->names->record();
   }
 }
 
@@ -218,6 +232,7 @@ task<archive_summary> exporter::run(std::string path, std::function<bool()> is_c
   co_await updating;
   check_types();
   co_await check_dormant_types();
+  co_await add_names();
   co_await drop_data_history();
   self_ = client_->services().journals.self();
   if (options_.is_final) {

@@ -33,6 +33,7 @@ class exporter {
   [[nodiscard]] bool stores_nothing(const type_description& described) const;
   void check_types();
   [[nodiscard]] task<void> check_dormant_types();
+  [[nodiscard]] task<void> add_names();
   void omit_dormant_type(const std::string& type, const std::string& reason);
   void begin_in(std::size_t part, part_status& status);
   [[nodiscard]] task<void> drain_projections();

@@ -225,6 +225,9 @@ void names_check::refuse(const conflict& found, const std::string& reason) {
 }
 
 names_record names_check::merged_record() const {
+  if (!refusal_.empty()) {
+    return {stored_};
+  }
   names_record next;
   for (std::size_t at = 0; at < stored_.size(); ++at) {
     if (std::ranges::count(conflicts_, at, &conflict::position) == 0) {

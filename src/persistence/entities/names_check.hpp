@@ -70,7 +70,7 @@ class names_check {
   [[nodiscard]] std::vector<stored_type> readable_caches() const;
   /// Whether earlier programs have recorded default snapshots, but none with the present label.
   [[nodiscard]] bool has_new_cache() const;
-  /// The stored record with the names of this program.
+  /// The stored record, with the names of this program unless that is refused.
   [[nodiscard]] names_record merged_record() const;
   /// Nothing if the stored record is current. Store it only if there is no refusal.
   [[nodiscard]] std::optional<stored_value> new_record() const;
