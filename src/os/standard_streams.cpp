@@ -28,6 +28,11 @@ void keep_stderr_from_signaling() noexcept {
 #endif
 }
 
+bool is_stderr_a_file() noexcept {
+  struct stat found = {};
+  return ::fstat(STDERR_FILENO, &found) == 0 && S_ISREG(found.st_mode);
+}
+
 // Children inherit the variable, also with another standard error: see systemd.exec(5).
 bool is_stderr_the_journal() {
   // NOLINTNEXTLINE(concurrency-mt-unsafe): only reads

@@ -20,6 +20,8 @@ struct terminal_size {
 /// blocks it. After this call, a write to the standard error only fails there.
 void keep_stderr_from_signaling() noexcept;
 
+/// Whether the standard error leads to a regular file, which needs no reader.
+[[nodiscard]] bool is_stderr_a_file() noexcept;
 /// Whether the standard error leads to the journal of systemd.
 [[nodiscard]] bool is_stderr_the_journal();
 

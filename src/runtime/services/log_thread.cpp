@@ -29,6 +29,11 @@ using spdlog::details::log_msg;
 using spdlog::details::log_msg_buffer;
 
 constexpr std::size_t queued_bytes_max = 1U << 20;
+// For errors, and for all lines to a file. It only keeps a disk that hangs, or an endless flood of
+// errors, from filling the memory.
+constexpr std::size_t kept_bytes_max = 256U << 20;
+// Much shorter than the leases of a cluster, because the network's thread logs errors, too.
+constexpr std::chrono::milliseconds error_timeout{100};
 constexpr const char* line_pattern = "%Y-%m-%d %H:%M:%S.%e %^%l%$ %v";
 constexpr duration end_timeout = duration::seconds(1);
 
@@ -59,25 +64,36 @@ class stderr_writer {
 
   [[nodiscard]] bool is_of_this_process() const noexcept { return process_ == os::this_process(); }
 
+  // An error may explain a crash that follows, so its thread waits until the line is written. After
+  // a timeout, no thread waits until the reader has caught up.
   void push(const log_msg& line) {
-    {
-      const std::lock_guard lock(mutex_);
-      if (queued_bytes_ >= queued_bytes_max) {
-        pushed_ += lost_ == 0 ? 1 : 0;  // the report
-        ++lost_;
-        return;
-      }
-      queued_.emplace_back(line);
-      queued_bytes_ += bytes_of(line);
-      ++pushed_;
+    const bool is_error = line.level >= spdlog::level::err;
+    std::unique_lock lock(mutex_);
+    if (queued_bytes_ >= queued_bytes_max &&
+        (queued_bytes_ >= kept_bytes_max || !(is_error || os::is_stderr_a_file()))) {
+      pushed_ += lost_ == 0 ? 1 : 0;  // the report
+      ++lost_;
+      return;
     }
+    queued_.emplace_back(line);
+    queued_bytes_ += bytes_of(line);
+    const std::uint64_t number = ++pushed_;
     has_lines_.notify_one();
+    if (is_error && written_ >= late_error_ &&
+        !is_written_.wait_for(lock, error_timeout, [&] { return written_ >= number; })) {
+      late_error_ = number;
+    }
   }
 
   void flush(duration timeout) {
     std::unique_lock lock(mutex_);
-    is_written_.wait_for(lock, std::chrono::nanoseconds(timeout.count()),
-                         [this, until = pushed_] { return written_ >= until; });
+    const auto is_flushed = [this, until = pushed_] { return written_ >= until; };
+    for (std::uint64_t seen_lines = progress_;
+         !is_written_.wait_for(lock, std::chrono::nanoseconds(timeout.count()), is_flushed);) {
+      if (std::exchange(seen_lines, progress_) == progress_ || !os::is_stderr_a_file()) {
+        return;
+      }
+    }
   }
 
  private:
@@ -97,6 +113,7 @@ class stderr_writer {
       for (const log_msg_buffer& each : lines) {
         write(each);
         bytes += bytes_of(each);
+        progress_.fetch_add(1, std::memory_order_relaxed);
       }
       if (lost != 0) {
         const std::string text =
@@ -133,6 +150,8 @@ class stderr_writer {
   std::uint64_t lost_ = 0;        // since the last report
   std::uint64_t pushed_ = 0;
   std::uint64_t written_ = 0;
+  std::uint64_t late_error_ = 0;  // the number of the last line for which a wait has timed out
+  std::atomic<std::uint64_t> progress_ = 0;  // unlike `written_`, it also grows within a batch
 };
 
 // Never destroyed: systems and their threads may outlive static objects.

@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <string>
 #include <thread>
@@ -103,6 +104,47 @@ TEST_CASE(
     ++written;
   }
   CHECK(written + lost == lines);
+}
+
+TEST_CASE("runtime/services/log_thread: a full stderr loses no error") {
+  piped_stderr unread;
+  {
+    const casty::actor_system system({.name = "loud", .workers = 1});
+    for (int count = 0; count < lines; ++count) {
+      system.log().warning(std::string(200, 'x'));
+    }
+    system.log().error("the import has failed");
+  }
+
+  CHECK(unread.rest().find("the import has failed") != std::string::npos);
+}
+
+TEST_CASE("runtime/services/log_thread: a file gets each line of a burst") {
+  constexpr int burst = 100'000;
+  const support::captured_stderr captured;
+  {
+    const casty::actor_system system({.workers = 1});
+    for (int count = 0; count < burst; ++count) {
+      system.log().warning("row");
+    }
+  }
+
+  CHECK(std::ranges::count(captured.text(), '\n') == burst);
+}
+
+TEST_CASE("runtime/services/log_thread: an error is written before the process ends") {
+  const support::captured_stderr captured;
+
+  const pid_t child = ::fork();
+  REQUIRE(child >= 0);
+  if (child == 0) {
+    const casty::actor_system system({.workers = 1});
+    system.log().error("the books do not balance");
+    std::_Exit(0);
+  }
+  REQUIRE(::waitpid(child, nullptr, 0) == child);
+
+  CHECK(captured.text().find("do not balance") != std::string::npos);
 }
 
 TEST_CASE("runtime/services/log_thread: a stderr whose reader is gone does not end the process") {
