@@ -38,6 +38,12 @@ void set_handler(int signal, signal_handler handler) noexcept {
   ::sigaction(signal, &action, nullptr);
 }
 
+std::function<void()> save_handler(int signal) {
+  struct sigaction installed = {};
+  ::sigaction(signal, nullptr, &installed);
+  return [signal, installed] { ::sigaction(signal, &installed, nullptr); };
+}
+
 void call_without_signals(const std::function<void()>& work) {
   const blocked_signals blocked;
   work();

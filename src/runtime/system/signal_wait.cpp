@@ -1,9 +1,11 @@
 #include "runtime/system/signal_wait.hpp"
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <csignal>
 #include <cstdlib>
+#include <functional>
 #include <mutex>
 #include <thread>
 #include <utility>
@@ -27,10 +29,17 @@ constexpr std::chrono::milliseconds signal_repetition_max{100};
 // The first `signal_wait` of a process replaces the handler of Asio, and the last one restores it.
 constinit std::mutex handler_mutex;
 constinit unsigned handler_users = 0;
+constinit unsigned handler_savers = 0;
 constinit std::atomic<void (*)(int)> handler_of_asio = nullptr;
 constinit std::atomic<unsigned> waiting_systems = 0;
 constinit std::atomic<signal_clock::time_point> interrupt_repetitions_end =
     signal_clock::time_point();
+
+// Never destroyed, because a wait may end after the static objects.
+std::array<std::function<void()>, 2>& restorers() {
+  static auto* const functions = new std::array<std::function<void()>, 2>();
+  return *functions;
+}
 
 // The status that a shell reports for a process that a signal has ended.
 void exit_as_by_signal(int number) { std::_Exit(128 + number); }
@@ -62,6 +71,23 @@ void let_signals_end_first_process() noexcept {
   for (const int signal : {SIGINT, SIGTERM}) {
     if (os::handler_of(signal) == SIG_DFL) {
       os::set_handler(signal, &exit_as_by_signal);
+    }
+  }
+}
+
+signal_wait::program_handlers::program_handlers() {
+  const std::lock_guard lock(handler_mutex);
+  if (handler_savers == 0) {
+    restorers() = {os::save_handler(SIGINT), os::save_handler(SIGTERM)};
+  }
+  ++handler_savers;
+}
+
+signal_wait::program_handlers::~program_handlers() {
+  const std::lock_guard lock(handler_mutex);
+  if (--handler_savers == 0) {
+    for (const std::function<void()>& restore : restorers()) {
+      restore();
     }
   }
 }
@@ -143,7 +169,7 @@ bool engine::run_until_signal() {
     // The call of a hung performer is stored, so the stop has lost nothing.
     has_terminated = terminate(shutdown_deadline) || has_left_only_performers_;
   }
-  let_signals_end_first_process();  // the wait has removed all handlers
+  let_signals_end_first_process();
   return has_terminated && (link == nullptr || !link->has_lost_copies);
 }
 

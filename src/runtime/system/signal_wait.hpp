@@ -29,8 +29,19 @@ class signal_wait {
   void interrupt();
 
  private:
+  // Asio leaves the default actions behind, so the last wait of a process restores the handlers
+  // that the program had before the first one.
+  class program_handlers {
+   public:
+    program_handlers();
+    program_handlers(const program_handlers&) = delete;
+    program_handlers& operator=(const program_handlers&) = delete;
+    ~program_handlers();
+  };
+
   void end_waiting() noexcept;
 
+  program_handlers saved_;  // first, so that it outlives `signals_`
   boost::asio::io_context context_{1};
   boost::asio::signal_set signals_;
   bool is_waiting_ = true;

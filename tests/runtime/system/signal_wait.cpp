@@ -75,6 +75,24 @@ TEST_CASE("runtime/system/signal_wait: a server terminates in order on SIGINT an
   }
 }
 
+TEST_CASE("runtime/system/signal_wait: the handlers of the program return after the wait") {
+  const plain_signals plain;
+  struct sigaction own{};
+  own.sa_sigaction = [](int /*signal*/, siginfo_t* /*facts*/, void* /*context*/) {};
+  own.sa_flags = SA_SIGINFO;
+  ::sigaction(SIGTERM, &own, nullptr);
+  casty::actor_system system({.workers = 1});
+
+  system.request_termination();
+  CHECK(system.run_until_signal());
+
+  struct sigaction restored{};
+  ::sigaction(SIGTERM, nullptr, &restored);
+  CHECK((restored.sa_sigaction == own.sa_sigaction));
+  CHECK((restored.sa_flags & SA_SIGINFO) != 0);
+  CHECK_FALSE(is_taken(SIGINT));
+}
+
 TEST_CASE("runtime/system/signal_wait: the wait ends when another thread terminates the system") {
   const plain_signals plain;
   casty::actor_system system({.name = "server", .workers = 1});
