@@ -540,8 +540,12 @@ configuration load_config() {
   for (;; folder = folder.parent_path()) {
     const fs::path candidate = folder / "casty.toml";
     std::error_code unreadable;
-    if (fs::exists(candidate, unreadable)) {
+    if (fs::exists(fs::symlink_status(candidate, unreadable))) {
       detail::check_owner(candidate.string());
+      if (fs::status(candidate, unreadable).type() == fs::file_type::not_found) {
+        throw config_error(candidate.string(), 0, 0,
+                           "is a link to a missing file; mount its volume, or remove the link");
+      }
       return load_config(candidate.string());
     }
     if (folder == folder.root_path()) {

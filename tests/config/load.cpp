@@ -277,6 +277,16 @@ TEST_CASE("config/load: the search refuses a file or a link of another user") {
   }
 }
 
+TEST_CASE("config/load: the search refuses a link to a missing file") {
+  const folder directory;
+  std::filesystem::create_symlink(directory.file("volume/casty.toml"),
+                                  directory.file("casty.toml"));
+  const working_directory at(directory.file(""));
+
+  CHECK_THROWS_WITH_AS((void)load_config(), doctest::Contains("link to a missing file"),
+                       config_error);
+}
+
 TEST_CASE("config/load: an error in a discovered file names the file") {
   const folder directory;
   directory.put(directory.file("casty.toml"), "[system]\nnam = 'x'\n");
