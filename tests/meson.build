@@ -572,6 +572,7 @@ unit_tests = {
     'persistence/command_context.cpp',
     'persistence/command_context_failures.cpp',
     'persistence/detail/entity_snapshots.cpp',
+    'persistence/detail/entity_snapshots_size.cpp',
     'persistence/detail/lost_fields_log.cpp',
     'persistence/detail/projection_reader.cpp',
     'persistence/detail/unreadable_snapshot.cpp',

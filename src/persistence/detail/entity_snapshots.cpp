@@ -159,8 +159,13 @@ bool entity_snapshots::has_default_snapshots(const entity_base& entity) noexcept
   return instance != nullptr && instance->kind->has_default_snapshots;
 }
 
-void entity_snapshots::set_size(const stored_value& state) noexcept {
-  bytes_to_pay_ = static_cast<std::uint32_t>(std::min<std::size_t>(state.bytes.size(), UINT32_MAX));
+// A policy keeps its exact interval for a small state, whose cost for each record is limited.
+void entity_snapshots::set_size(const entity_base& entity, const stored_value& state) noexcept {
+  constexpr std::size_t small_state_bytes = 16'384;
+  const std::size_t bytes = state.bytes.size();
+  const bool is_free = bytes <= small_state_bytes && !has_default_snapshots(entity);
+  bytes_to_pay_ =
+      is_free ? 0 : static_cast<std::uint32_t>(std::min<std::size_t>(bytes, UINT32_MAX));
 }
 
 // The snapshot gets the label of its state, unless it is discarded.
@@ -169,7 +174,7 @@ task<void> entity_snapshots::begin_with(entity_base& entity, entity_log& log,
   const entity_kind* const kind = entity.instance() ? entity.instance()->kind.get() : nullptr;
   const std::optional<stored_type> own = cache_label_of(entity);
   const std::optional<stored_type> cached = state_in_cache(newest.state.type);
-  set_size(newest.state);
+  set_size(entity, newest.state);
   if (std::optional<stored_snapshot> rebuilt =
           kind == nullptr || kind->rebuilt == nullptr
               ? std::nullopt
@@ -352,7 +357,7 @@ task<errc> entity_snapshots::save(entity_base& entity, entity_log& log, std::uin
   check_unversioned_history(entity, log);
   const auto encode = [&] {
     stored_snapshot made{sequence, entity.codec()->save(entity.state())};
-    set_size(made.state);
+    set_size(entity, made.state);
     check_state_size(entity, log, made.state.bytes.size());
     if (const std::optional<stored_type> cache = cache_label_of(entity); cache && !is_explicit_) {
       made.state.type =

@@ -60,10 +60,8 @@ class entity_snapshots {
   void count_bytes(std::size_t bytes) noexcept {
     bytes_to_pay_ -= static_cast<std::uint32_t>(std::min<std::size_t>(bytes, bytes_to_pay_));
   }
-  /// A default snapshot waits until the new records are as large as the last one.
-  [[nodiscard]] bool is_worth_saving(const entity_base& entity) const noexcept {
-    return bytes_to_pay_ == 0 || !has_default_snapshots(entity);
-  }
+  /// A snapshot waits until the new records are as large as the last one.
+  [[nodiscard]] bool is_worth_saving() const noexcept { return bytes_to_pay_ == 0; }
   /// Whether a default snapshot would cost less than the next replay. A record may cost a page of
   /// the file, and a snapshot two writes.
   [[nodiscard]] bool was_long_replay(const entity_base& entity,
@@ -77,7 +75,7 @@ class entity_snapshots {
 
  private:
   [[nodiscard]] static bool has_default_snapshots(const entity_base& entity) noexcept;
-  void set_size(const stored_value& state) noexcept;
+  void set_size(const entity_base& entity, const stored_value& state) noexcept;
   /// Sets the state from the best source that stands for this snapshot, or leaves it initial.
   [[nodiscard]] task<void> begin_with(entity_base& entity, entity_log& log,
                                       stored_snapshot& newest);

@@ -340,7 +340,7 @@ bool entity_state::allows_snapshot(std::uint64_t events, bool is_early) const no
          (messages_ == nullptr || messages_->allows_snapshot(events)) &&
          (keys_ == nullptr || events >= keys_->size()) &&
          (is_early || !has_many_keys() || log_.admits_large_snapshot()) &&
-         snapshots_.is_worth_saving(*entity_);
+         snapshots_.is_worth_saving();
 }
 
 // Recovery does not read records of requests and messages before a snapshot.
