@@ -31,16 +31,18 @@ void work_baseline::keep_new_work(cell* actor, interceptor& layer) const {
   states.newest_timer = states.newest_child = stamp;
 
   // A timer that has migrated may have a higher serial than those of this worker.
-  const auto keep_timer = [&](keyed_timer* timer) {
-    if (timer != nullptr && timer->serial > last_timer_ && timer->serial <= newest_timer) {
-      timer->stamp = stamp & stamp_mask;
-    }
+  const auto is_kept = [&](const keyed_timer& timer) {
+    return timer.serial > last_timer_ && timer.serial <= newest_timer;
   };
   if (rare.timers != nullptr) {
     for (const auto& [key, timer] : rare.timers->by_key) {
-      keep_timer(timer.get());
+      if (is_kept(*timer)) {
+        rare.timers->set_stamp(*timer, stamp);
+      }
     }
-    keep_timer(rare.timers->idle.get());
+    if (rare.timers->idle != nullptr && is_kept(*rare.timers->idle)) {
+      rare.timers->idle->stamp = stamp & stamp_mask;
+    }
   }
   std::uint32_t counted = children_;
   for (const any_ref youngest : child_range(actor)) {

@@ -58,6 +58,7 @@ bool drop_timer(cell* owner, std::string_view key) noexcept {
     return false;
   }
   timers.by_serial.erase(found->second->serial);
+  timers.by_stamp.erase({work_stamp{found->second->stamp}, found->second->serial});
   timers.by_key.erase(found);
   return true;
 }
@@ -88,6 +89,29 @@ std::optional<work_stamp> stamp_of_key(const cell* owner, const std::string& key
   const bool is_current =
       origin != nullptr && origin->kind == work_kind::timer && origin->key == key;
   return is_current ? std::optional(origin->stamp) : std::nullopt;
+}
+
+// In ascending order.
+std::vector<std::string> keys_of_ending(const timers_of_actor& timers, const ending_work& ending) {
+  std::vector<std::string> keys;
+  if (ending.includes(0)) {  // a restart
+    for (const auto& [key, timer] : timers.by_key) {
+      if (ending.includes(timer->stamp)) {
+        keys.push_back(key);
+      }
+    }
+    return keys;
+  }
+  // The work that ends lies between the kept spans, which may be empty or overlap.
+  for (const ending_work::span& kept : ending.kept) {
+    for (auto next = timers.by_stamp.lower_bound({kept.end, 0});
+         next != timers.by_stamp.end() && ending.includes(next->first); ++next) {
+      keys.push_back(timers.by_serial.at(next->second)->key);
+    }
+  }
+  std::ranges::sort(keys);
+  keys.erase(std::ranges::unique(keys).begin(), keys.end());
+  return keys;
 }
 
 bool is_to(const keyed_timer& timer, const cell* owner) noexcept {
@@ -209,6 +233,14 @@ void keyed_timer::set_next_due(std::int64_t now) noexcept {
   }
 }
 
+void timers_of_actor::set_stamp(keyed_timer& timer, work_stamp stamp) {
+  by_stamp.erase({work_stamp{timer.stamp}, timer.serial});
+  timer.stamp = stamp & stamp_mask;
+  if (stamp != 0) {
+    by_stamp.emplace(work_stamp{timer.stamp}, timer.serial);
+  }
+}
+
 void set_timer(cell* owner, const timer_plan& plan) {
   worker& worker = *worker::current();
   std::unique_ptr<keyed_timer> made = make_timer(plan, worker.system);
@@ -229,6 +261,7 @@ void set_timer(cell* owner, const timer_plan& plan) {
   keyed_timer& set = *made;
   timers.by_serial.emplace(set.serial, &set);
   timers.by_key.emplace(set.key, std::move(made));
+  timers.set_stamp(set, set.stamp);
   worker.timers.set(set);
   if (effect_sink* sink = sink_for(owner)) {
     sink->on_timer_set(set.key, plan.delay, set.copy != nullptr);
@@ -256,6 +289,9 @@ static void drop_keyed_timers(cell* owner) noexcept {
     }
     std::erase_if(owner->rare->timers->by_serial, [&](const auto& each) {
       return kept.empty() || each.first != kept.mapped()->serial;
+    });
+    std::erase_if(owner->rare->timers->by_stamp, [owner](const auto& each) {
+      return !owner->rare->timers->by_serial.contains(each.second);
     });
     // The table is emptied first, because the destructors of the messages may start timers.
     const auto cancelled = std::exchange(owner->rare->timers->by_key, {});
@@ -285,12 +321,7 @@ bool cancel_timers(cell* owner, const ending_work& ending) noexcept {
   if (timers == nullptr) {
     return false;
   }
-  std::vector<std::string> keys;
-  for (const auto& [key, timer] : timers->by_key) {
-    if (ending.includes(timer->stamp)) {
-      keys.push_back(key);
-    }
-  }
+  const std::vector<std::string> keys = keys_of_ending(*timers, ending);
   for (const std::string& each : keys) {
     effect_sink* const sink = sink_for(owner);
     if (drop_timer(owner, each) && sink != nullptr) {

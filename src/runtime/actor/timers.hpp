@@ -4,8 +4,10 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <unordered_map>
+#include <utility>
 
 #include "casty/runtime/timers.hpp"
 #include "runtime/state/worker.hpp"
@@ -41,8 +43,14 @@ struct pipe_keys;
 
 // Threads: the worker of the actor.
 struct timers_of_actor {
+  // For a timer in `by_key`.
+  void set_stamp(keyed_timer& timer, work_stamp stamp);
+
   std::map<std::string, std::unique_ptr<keyed_timer>, std::less<>> by_key;
   std::unordered_map<std::uint64_t, keyed_timer*> by_serial;
+  // The stamps and serials of the timers whose stamp is not 0, so that the end of a state visits
+  // only its own timers.
+  std::set<std::pair<work_stamp, std::uint64_t>> by_stamp;
   std::unique_ptr<keyed_timer> idle;  // the receive timeout
   std::int64_t last_message = 0;
   std::shared_ptr<pipe_keys> pipes;  // see keyed_pipes.cpp
