@@ -54,7 +54,7 @@ struct type_settings {
   double walk_share = 0;
 
   bool searches_for_prefix = false;  // see prefix_check.hpp
-  bool expects_events = false;  // see `type_storage::end_event_check`
+  bool expects_events = false;       // see `type_storage::end_event_check`
 };
 
 /// For `host`. The result has a journal and a prefix.
