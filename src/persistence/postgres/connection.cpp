@@ -20,10 +20,12 @@ namespace {
 // Type numbers of the server's catalogue, where they are fixed.
 constexpr unsigned type_bytea = 17;
 constexpr unsigned type_int8 = 20;
+constexpr unsigned type_text = 25;
 
 constexpr int binary = 1;
 constexpr std::size_t large_message_bytes = 10'000'000;
 constexpr std::size_t lengthy_message_bytes = 1'000'000;
+constexpr const char* begin_sql = "BEGIN ISOLATION LEVEL READ COMMITTED";
 constexpr std::string_view canceled_state = "57014";
 constexpr std::string_view lock_timeout_state = "55P03";
 
@@ -76,6 +78,20 @@ parameters& parameters::add(std::string_view bytes) {
   values_.emplace_back(bytes);
   types_.push_back(type_bytea);
   return *this;
+}
+
+parameters& parameters::add_text(std::string text) {
+  values_.push_back(std::move(text));
+  types_.push_back(type_text);
+  return *this;
+}
+
+std::size_t parameters::bytes() const noexcept {
+  std::size_t sum = 0;
+  for (const std::string& each : values_) {
+    sum += each.size();
+  }
+  return sum;
 }
 
 void rows::closer::operator()(pg_result* handle) const noexcept { libpq().PQclear(handle); }
@@ -255,19 +271,27 @@ std::vector<rows> connection::finish(outcome& ended) {
   throw refusal(ended.state, ended.reason);
 }
 
+void connection::transmit(std::size_t bytes, const std::function<int()>& call) {
+  if (bytes >= large_message_bytes) {
+    transmit_large(bytes, call);
+  } else if (call() == 0) {
+    fail();
+  }
+}
+
 // Without blocking, libpq moves the rest of its buffer after each part, which takes quadratic time.
 // So a thread sends with blocking, and this one ends it after a timeout. libpq closes its
 // descriptor after an error, hence the duplicate. The timeout allows one second for each megabyte.
-void connection::send_large(const std::string& sql) {
+void connection::transmit_large(std::size_t bytes, const std::function<int()>& call) {
   const os::descriptor socket = os::duplicate(libpq().PQsocket(handle_.get()));
   if (!socket || libpq().PQsetnonblocking(handle_.get(), 0) != 0) {
     fail("the socket cannot be prepared for a large write");
   }
-  std::future<int> sent = std::async(std::launch::async, [handle = handle_.get(), &sql] {
+  std::future<bool> sent = std::async(std::launch::async, [handle = handle_.get(), &call] {
     detail::name_this_thread("casty-pg-send");
-    return libpq().PQsendQuery(handle, sql.c_str());
+    return call() != 0 && libpq().PQflush(handle) == 0;
   });
-  const duration transfer = duration::seconds(std::ssize(sql) / 1'000'000);
+  const duration transfer = duration::seconds(static_cast<std::int64_t>(bytes / 1'000'000));
   try {
     limit_.with_timeout(limit_.timeout() + transfer).wait([&](int milliseconds) {
       return sent.wait_for(std::chrono::milliseconds(milliseconds)) == std::future_status::ready;
@@ -278,7 +302,7 @@ void connection::send_large(const std::string& sql) {
     has_timed_out_ = true;
     throw;
   }
-  if (sent.get() == 0 || libpq().PQsetnonblocking(handle_.get(), 1) != 0) {
+  if (!sent.get() || libpq().PQsetnonblocking(handle_.get(), 1) != 0) {
     fail();
   }
 }
@@ -294,12 +318,18 @@ std::vector<rows> connection::execute(std::string sql, work_length length) {
   return send_message(sql.insert(0, limits));
 }
 
+std::vector<rows> connection::execute_after(const statement& first, std::string sql,
+                                            work_length length) {
+  const std::string limit = limit_idle_time(limit_.timeout());
+  const statement begin{begin_sql};
+  const statement limited{limit.c_str()};
+  send_pipeline(std::array{&begin, &limited, &first});
+  const bool is_large = first.values.bytes() >= lengthy_message_bytes;
+  return execute(std::move(sql) + "COMMIT;", is_large ? work_length::lengthy : length);
+}
+
 std::vector<rows> connection::send_message(const std::string& sql) {
-  if (sql.size() >= large_message_bytes) {
-    send_large(sql);
-  } else if (libpq().PQsendQuery(handle_.get(), sql.c_str()) == 0) {
-    fail();
-  }
+  transmit(sql.size(), [&] { return libpq().PQsendQuery(handle_.get(), sql.c_str()); });
   flush();
   outcome ended;
   receive_results(ended);
@@ -315,11 +345,11 @@ void connection::send(const statement& sent) {
     lengths.push_back(static_cast<int>(each.size()));
   }
   const std::vector<int> formats(values.size(), binary);
-  if (libpq().PQsendQueryParams(handle_.get(), sent.sql, static_cast<int>(values.size()),
-                                sent.values.types_.data(), values.data(), lengths.data(),
-                                formats.data(), binary) == 0) {
-    fail();
-  }
+  transmit(sent.values.bytes(), [&] {
+    return libpq().PQsendQueryParams(handle_.get(), sent.sql, static_cast<int>(values.size()),
+                                     sent.values.types_.data(), values.data(), lengths.data(),
+                                     formats.data(), binary);
+  });
 }
 
 // The deadline of a statement includes the transfer of its result. It is later than the timeout, so
@@ -327,38 +357,48 @@ void connection::send(const statement& sent) {
 std::vector<rows> connection::read(std::span<const statement> statements) {
   const auto start = std::chrono::steady_clock::now();
   try {
-    return send_pipeline(statements, work_length::brief);
+    return read_within(statements, work_length::brief);
   } catch (const refusal& refused) {
     if (!refused.has_state(canceled_state) ||
         duration(std::chrono::steady_clock::now() - start) < limit_.timeout()) {
       throw;
     }
   }
-  return send_pipeline(statements, work_length::lengthy);
+  return read_within(statements, work_length::lengthy);
 }
 
-std::vector<rows> connection::send_pipeline(std::span<const statement> statements,
-                                            work_length length) {
+std::vector<rows> connection::read_within(std::span<const statement> statements,
+                                          work_length length) {
   const std::vector<std::string> limits =
       transaction_limits(limit_.timeout(), length, can_check_client_);
+  std::vector<statement> opening{{begin_sql}};
+  for (const std::string& each : limits) {
+    opening.push_back({each.c_str()});
+  }
+  const statement commit{"COMMIT"};
+  std::vector<const statement*> all;
+  for (const auto part : {std::span<const statement>(opening), statements, {&commit, 1}}) {
+    for (const statement& each : part) {
+      all.push_back(&each);
+    }
+  }
+  return send_pipeline(all);
+}
+
+std::vector<rows> connection::send_pipeline(std::span<const statement* const> statements) {
   if (libpq().PQenterPipelineMode(handle_.get()) == 0) {
     fail();
   }
-  send({"BEGIN ISOLATION LEVEL READ COMMITTED"});
-  for (const std::string& each : limits) {
-    send({each.c_str()});
+  for (const statement* each : statements) {
+    send(*each);
   }
-  for (const statement& each : statements) {
-    send(each);
-  }
-  send({"COMMIT"});
   if (libpq().PQpipelineSync(handle_.get()) == 0) {
     fail();
   }
   flush();
   outcome ended;
-  // With BEGIN, COMMIT and the sync.
-  for (std::size_t left = limits.size() + statements.size() + 3; left != 0; --left) {
+  // With the sync.
+  for (std::size_t left = statements.size() + 1; left != 0; --left) {
     receive_results(ended);
   }
   if (libpq().PQexitPipelineMode(handle_.get()) == 0) {

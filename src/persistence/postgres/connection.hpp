@@ -5,6 +5,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -45,6 +46,9 @@ class parameters {
  public:
   parameters& add(std::int64_t value);
   parameters& add(std::string_view bytes);
+  parameters& add_text(std::string text);
+
+  [[nodiscard]] std::size_t bytes() const noexcept;
 
  private:
   friend class connection;
@@ -105,6 +109,9 @@ class connection {
   /// whole message, and runs it as one transaction. It commits without the client, as long as the
   /// results fit into its buffer of 8 KiB. A large message counts as lengthy.
   std::vector<rows> execute(std::string sql, work_length length = work_length::brief);
+  /// Like `execute`, but `first` begins the transaction, in a round trip of its own. It must take
+  /// no lock, because the transaction then waits for the client.
+  std::vector<rows> execute_after(const statement& first, std::string sql, work_length length);
   /// Runs statements that only read, in one transaction and one round trip.
   [[nodiscard]] std::vector<rows> read(std::span<const statement> statements);
   [[nodiscard]] rows ask(const char* sql, const parameters& values = {});
@@ -116,11 +123,14 @@ class connection {
  private:
   struct outcome;
 
-  [[nodiscard]] std::vector<rows> send_pipeline(std::span<const statement> statements,
-                                                work_length length);
+  [[nodiscard]] std::vector<rows> read_within(std::span<const statement> statements,
+                                              work_length length);
+  std::vector<rows> send_pipeline(std::span<const statement* const> statements);
   static void take_notice(void* self, const pg_result* notice) noexcept;
   void send(const statement& sent);
-  void send_large(const std::string& sql);
+  /// @param call  Passes about so many bytes to libpq, and returns 0 after a failure.
+  void transmit(std::size_t bytes, const std::function<int()>& call);
+  void transmit_large(std::size_t bytes, const std::function<int()>& call);
   void flush();
   void wait_for(os::readiness wanted);
   [[nodiscard]] pg_result* next_result();

@@ -1,7 +1,7 @@
 /// @file
 /// The prepared statements of one connection to PostgreSQL.
 ///
-/// They use `PREPARE` and `EXECUTE` of SQL, so a write remains one message. See
+/// They use `PREPARE` and `EXECUTE` of SQL, so one message locks and commits. See
 /// docs/decisions/0137-prepared-appends.md.
 #pragma once
 
@@ -18,7 +18,7 @@ namespace casty::postgres {
 /// A statement whose runs differ only in one list of arguments.
 struct repeated_statement {
   struct argument {
-    std::string literal;  // without a cast
+    std::string literal;  // or another expression; it needs no cast
     std::string_view type;
   };
 

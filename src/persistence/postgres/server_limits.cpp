@@ -23,6 +23,11 @@ std::string limit_lock_waits(duration timeout) {
   return set_limit("lock_timeout", timeout.count() / 1'000'000 * 9 / 10);
 }
 
+std::string limit_idle_time(duration timeout) {
+  return set_limit("idle_in_transaction_session_timeout",
+                   (timeout.count() / 1'000'000) + brief_grace_ms);
+}
+
 // `statement_timeout` counts for each statement. Only the check of the client ends a long series.
 std::vector<std::string> transaction_limits(duration timeout, work_length length,
                                             bool can_check_client) {

@@ -22,6 +22,10 @@ enum class work_length : std::uint8_t {
 /// The statement after which the server gives up waits for locks a little before `timeout`.
 [[nodiscard]] std::string limit_lock_waits(duration timeout);
 
+/// The statement after which the server ends a transaction whose client is silent for longer than
+/// `timeout`. It would otherwise keep a session of a pool, and old rows from `VACUUM`.
+[[nodiscard]] std::string limit_idle_time(duration timeout);
+
 /// The first statements of each transaction. They have no rows, and take no snapshot.
 ///
 /// @param timeout           Of the client.

@@ -199,9 +199,11 @@ std::vector<rows> session::write(const std::string& statements) {
 }
 
 // An administrator may have dropped a function since the tables were checked.
-std::vector<rows> session::execute_write(std::string sql, work_length length) {
+std::vector<rows> session::execute_write(std::string sql, work_length length,
+                                         confidential_values values) {
   try {
-    return server_->execute(std::move(sql), length);
+    return values.empty() ? server_->execute(std::move(sql), length)
+                          : server_->execute_after(values.take_statement(), std::move(sql), length);
   } catch (const refusal& refused) {
     if (refused.has_state(missing_function_state)) {
       throw refusal(missing_function_state, reason_of(refused) + "; " + std::string(script_remedy));
@@ -210,8 +212,8 @@ std::vector<rows> session::execute_write(std::string sql, work_length length) {
   }
 }
 
-std::vector<rows> session::append(const std::string& statements, bool is_exclusive,
-                                  work_length length) {
+std::vector<rows> session::append(const std::string& statements, confidential_values values,
+                                  bool is_exclusive, work_length length) {
   std::string columns = is_exclusive ? std::string(stored_layout) + ", " + std::string(lock_appends)
                                      : "casty.lock_appends()";
   // Otherwise the server plans the loop of `casty.append_timed` again for each small group.
@@ -224,7 +226,7 @@ std::vector<rows> session::append(const std::string& statements, bool is_exclusi
       std::string(set_isolation) + sql_of({"lock", select_write_settings(columns)});
   std::vector<rows> results;
   try {
-    results = execute_write(begin + statements, length);
+    results = execute_write(begin + statements, length, std::move(values));
   } catch (const refusal&) {
     throw;
   } catch (...) {

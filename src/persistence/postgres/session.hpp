@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "casty/persistence/postgres_journal.hpp"
+#include "persistence/postgres/confidential_values.hpp"
 #include "persistence/postgres/exclusive_lock.hpp"
 #include "persistence/postgres/layout.hpp"
 #include "persistence/postgres/prepared_statements.hpp"
@@ -51,8 +52,8 @@ class session {
   /// Without the lock of appends.
   [[nodiscard]] std::vector<rows> write(const std::string& statements);
   /// With the lock of appends, in the mode of the layout unless `is_exclusive`.
-  [[nodiscard]] std::vector<rows> append(const std::string& statements, bool is_exclusive,
-                                         work_length length);
+  [[nodiscard]] std::vector<rows> append(const std::string& statements, confidential_values values,
+                                         bool is_exclusive, work_length length);
   /// With the exclusive lock of appends, for which it waits at most for `timeout`.
   [[nodiscard]] std::vector<rows> read_between_appends(const std::string& statements,
                                                        duration timeout);
@@ -71,7 +72,8 @@ class session {
   bool need_connection();
   void lose(const error& failed);
   void end_lost_write();
-  [[nodiscard]] std::vector<rows> execute_write(std::string sql, work_length length);
+  [[nodiscard]] std::vector<rows> execute_write(std::string sql, work_length length,
+                                                confidential_values values = {});
 
   std::string conninfo_;
   postgres_options options_;

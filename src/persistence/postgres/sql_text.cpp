@@ -51,11 +51,10 @@ void array_text::add(std::int64_t number) {
 void array_text::add(byte_view bytes) {
   elements_ += empty() ? R"(\\x)" : R"(,\\x)";
   append_hex(elements_, bytes);
+  has_bytes_ = has_bytes_ || !bytes.empty();
 }
 
 void array_text::add(std::string_view bytes) { add(std::as_bytes(std::span(bytes))); }
-
-std::string array_text::untyped_literal() const { return "$${" + elements_ + "}$$"; }
 
 std::string array_text::literal(std::string_view type) const {
   return untyped_literal() + "::" + std::string(type) + "[]";

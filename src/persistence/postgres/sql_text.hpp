@@ -1,6 +1,6 @@
 /// @file
 /// The parts of the messages that write. They are text, because only a message without parameters
-/// can contain a whole transaction. Names and events become hexadecimal digits.
+/// can take a lock and commit. Names and events become hexadecimal digits.
 #pragma once
 
 #include <cstdint>
@@ -33,12 +33,16 @@ class array_text {
   void add(std::string_view bytes);
 
   [[nodiscard]] bool empty() const noexcept { return elements_.empty(); }
-  [[nodiscard]] std::string untyped_literal() const;
+  /// False for numbers, and if all values are empty.
+  [[nodiscard]] bool has_bytes() const noexcept { return has_bytes_; }
+  [[nodiscard]] std::string text() const { return '{' + elements_ + '}'; }
+  [[nodiscard]] std::string untyped_literal() const { return "$$" + text() + "$$"; }
   /// @param type  Of the elements.
   [[nodiscard]] std::string literal(std::string_view type) const;
 
  private:
   std::string elements_;
+  bool has_bytes_ = false;
 };
 
 }  // namespace casty::postgres

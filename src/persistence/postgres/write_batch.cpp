@@ -16,7 +16,7 @@ namespace {
 using detail::stored_bound;
 
 constexpr std::size_t transaction_bytes_max = 4'000'000;  // unless one write has more
-// The server takes a literal of up to 512 MiB, and each byte needs two digits.
+// The server takes an array of up to 512 MiB of text, and each byte needs two digits.
 constexpr std::size_t write_bytes_max = 250'000'000;
 constexpr char snapshots_mark = 's';  // begins the digits of snapshots
 
@@ -77,10 +77,10 @@ class write_round {
   }
 
   // Each result has one text: the digits of the appends, or those of the snapshots.
-  [[nodiscard]] std::string statements(session& database) const {
-    std::string sql = appends_ == 0 ? std::string() : append_statement(database);
+  [[nodiscard]] std::string statements(session& database, confidential_values& values) const {
+    std::string sql = appends_ == 0 ? std::string() : append_statement(database, values);
     if (!saved_names_.empty()) {
-      sql += save_statement();
+      sql += save_statement(values);
     }
     if (!skipping_names_.empty()) {
       sql += "INSERT INTO casty.entities(name, last) SELECT * FROM unnest(" +
@@ -98,7 +98,7 @@ class write_round {
 
  private:
   // The function returns an empty text.
-  [[nodiscard]] std::string save_statement() const {
+  [[nodiscard]] std::string save_statement(confidential_values& values) const {
     return std::string("SELECT '") + snapshots_mark +
            "' || string_agg(CASE WHEN epoch < (SELECT known.epoch FROM casty.writers AS known "
            "WHERE known.name = writer) THEN '2' "
@@ -106,20 +106,20 @@ class write_round {
            "END, '' ORDER BY place) FROM unnest(" +
            saving_writers_.literal("bytea") + ',' + saving_epochs_.literal("bigint") + ',' +
            saved_names_.literal("bytea") + ',' + saved_sequences_.literal("bigint") + ',' +
-           saved_types_.literal("integer") + ',' + states_.literal("bytea") + ',' +
+           saved_types_.literal("integer") + ',' + values.add(states_) + ',' +
            kept_.literal("bigint") +
            ") WITH ORDINALITY AS saved(writer, epoch, name, sequence, type, state, keep, place);";
   }
 
   // The server keeps the plans of a function, so a call is the faster way.
-  [[nodiscard]] std::string append_statement(session& database) const {
+  [[nodiscard]] std::string append_statement(session& database, confidential_values& values) const {
     repeated_statement call{
         .label = "append",
         .before_arguments = "SELECT array_to_string(casty.append_timed(",
         .after_arguments = "), '') WHERE " + database.is_current_write(),
     };
-    const auto add_argument = [&call](const array_text& values, std::string_view type) {
-      call.arguments.push_back({values.untyped_literal(), type});
+    const auto add_argument = [&call](const array_text& array, std::string_view type) {
+      call.arguments.push_back({array.untyped_literal(), type});
     };
     add_argument(writers_, "bytea[]");
     add_argument(epochs_, "bigint[]");
@@ -129,7 +129,7 @@ class write_round {
     add_argument(places_, "integer[]");
     add_argument(sequences_, "bigint[]");
     add_argument(event_types_, "integer[]");
-    add_argument(payloads_, "bytea[]");
+    call.arguments.push_back({values.add(payloads_), "bytea[]"});
     add_argument(times_, "bigint[]");
     return database.sql_of(call);
   }
@@ -184,6 +184,7 @@ write_results run_writes(session& database, type_table& types,
                          std::span<const write_request> requests) {
   database.need_current_tables();
   std::string sql;
+  confidential_values values;
   write_round round(types);
   std::unordered_set<std::string_view> entities;
   std::size_t appends = 0;
@@ -198,7 +199,7 @@ write_results run_writes(session& database, type_table& types,
                     false);
     }
     if (!entities.insert(entity_of(each)).second) {
-      sql += std::exchange(round, write_round(types)).statements(database);
+      sql += std::exchange(round, write_round(types)).statements(database, values);
       entities = {entity_of(each)};
     }
     std::visit([&](const auto* request) { round.add(*request); }, each);
@@ -208,9 +209,10 @@ write_results run_writes(session& database, type_table& types,
     // The cut of an export must not get a position between two events of one write.
     is_exclusive = is_exclusive || entity_of(each).starts_with(detail::status_prefix);
   }
-  sql += round.statements(database);
+  sql += round.statements(database, values);
   const work_length length = deletes ? work_length::lengthy : work_length::brief;
-  return results_in(database.append(sql, is_exclusive, length), appends, snapshots);
+  return results_in(database.append(sql, std::move(values), is_exclusive, length), appends,
+                    snapshots);
 }
 
 // Only a new epoch needs the lock, with which `casty.admit` waits for the former writer.

@@ -88,8 +88,10 @@ TEST_CASE("persistence/postgres/session: a write that has timed out never follow
     REQUIRE(when_available([&] { return journal.load("a", 0); }).last == 1);
     const pid_t former = db.admin.journal_pid();
     {
-      const suspension silent(former);  // the write waits in its socket
-      CHECK(journal.persist("a", 1, entry(2)).failure == errc::unavailable);
+      // The write waits in its socket. It gets that far because its event has no bytes to send
+      // first.
+      const suspension silent(former);
+      CHECK(journal.persist("a", 1, {{entry(2).front().type, {}}}).failure == errc::unavailable);
       CHECK(when_available([&] { return journal.load("a", 0); }).last == 1);
     }
 

@@ -199,4 +199,27 @@ TEST_CASE("persistence/postgres/write_batch: writes do not scan tables that were
   CHECK(scans_after("40") == before);
 }
 
+TEST_CASE("persistence/postgres/write_batch: no event or snapshot is in the text of a statement") {
+  database db;
+  blocking_journal journal = journal_at(db.conninfo);
+  // The server logs this text after an error, and shows it in pg_stat_activity.
+  db.admin.run("CREATE TABLE public.texts(text text)");
+  db.admin.on_each_event("INSERT INTO public.texts VALUES (current_query());");
+  db.admin.run(
+      "CREATE FUNCTION public.keep_text() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN "
+      "INSERT INTO public.texts VALUES (current_query()); RETURN NEW; END $$;"
+      "CREATE TRIGGER keeps BEFORE INSERT ON casty.snapshots FOR EACH ROW "
+      "EXECUTE FUNCTION public.keep_text()");
+  std::vector<casty::stored_value> secret = entry(1);
+  secret.front().bytes.assign(8, std::byte{0xab});
+
+  REQUIRE(journal.persist("a", 0, secret).detail == "");
+  journal.inner()->save_snapshot("a", {1, secret.front()}, 1, casty::ignored);
+
+  CHECK(journal.snapshot("a").newest->state.bytes == secret.front().bytes);
+  CHECK(journal.load("a", 0).events.at(0).bytes == secret.front().bytes);
+  CHECK(db.admin.run("SELECT count(*) FROM public.texts") == "2");
+  CHECK(db.admin.run("SELECT count(*) FROM public.texts WHERE text LIKE '%abababab%'") == "0");
+}
+
 }  // namespace
