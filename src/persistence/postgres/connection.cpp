@@ -376,13 +376,13 @@ std::vector<rows> connection::read_within(std::span<const statement> statements,
     opening.push_back({each.c_str()});
   }
   const statement commit{"COMMIT"};
-  std::vector<const statement*> all;
+  std::vector<const statement*> transaction;
   for (const auto part : {std::span<const statement>(opening), statements, {&commit, 1}}) {
     for (const statement& each : part) {
-      all.push_back(&each);
+      transaction.push_back(&each);
     }
   }
-  return send_pipeline(all);
+  return send_pipeline(transaction);
 }
 
 std::vector<rows> connection::send_pipeline(std::span<const statement* const> statements) {
