@@ -154,6 +154,14 @@ void reject_command(entity_base& entity, std::vector<stored_value>& records) noe
   }
 }
 
+void fail_command(entity_base& entity, std::vector<stored_value>& records, const error& failure) {
+  if (const command_draft* const draft = entity.core().state.running_draft();
+      draft != nullptr && draft->is_of_delivery()) {
+    throw error(failure);
+  }
+  reject_command(entity, records);
+}
+
 void add_watcher(entity_base& entity, const actor_ref<entity_changed>& watcher) {
   entity.core().state.add_watcher(watcher);
 }

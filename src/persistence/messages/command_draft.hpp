@@ -52,6 +52,7 @@ class command_draft {
   /// Drops all but the mark of the delivery that is being handled.
   void reject() noexcept;
 
+  [[nodiscard]] bool is_of_delivery() const noexcept { return !record_.marks.empty(); }
   [[nodiscard]] bool erases() const noexcept { return erases_; }
   [[nodiscard]] std::uint64_t erasure_id() const noexcept { return record_.erasure_id; }
   [[nodiscard]] bool needs_commit() const noexcept {

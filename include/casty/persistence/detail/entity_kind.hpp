@@ -93,6 +93,9 @@ struct entity_instance {
 [[nodiscard]] logger logger_of(const entity_base& entity) noexcept;
 /// Drops the events and the other work of a rejected command.
 void reject_command(entity_base& entity, std::vector<stored_value>& records) noexcept;
+/// The same for a handler that has returned an error. A delivery has no asker who would learn of
+/// it, so its error is thrown, and the delivery is retried.
+void fail_command(entity_base& entity, std::vector<stored_value>& records, const error& failure);
 /// Returns the key of the call.
 [[nodiscard]] std::string begin_call(entity_base& entity, stored_message&& call,
                                      std::optional<duration> time_limit);

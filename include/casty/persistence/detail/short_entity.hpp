@@ -150,7 +150,7 @@ class short_entity final
         if (made) {
           send_reply<reply_type>(asker, *std::move(made), base, records);
         } else {
-          detail::reject_command(base, records);
+          detail::fail_command(base, records, made.exception());
           asker.fail(made.exception());
         }
       } else if constexpr (meta::contains<messages, watched<Message>>) {
