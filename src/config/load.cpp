@@ -498,8 +498,11 @@ configuration parse_config(std::string_view text, std::string_view file) {
     whole = toml::parse(text);
   } catch (const toml::parse_error& wrong) {
     const toml::source_position position = wrong.source().begin;
-    throw config_error(file, std::max(position.line, 1U), std::max(position.column, 1U),
-                       wrong.description());
+    std::string reason(wrong.description());
+    if (reason.find("inline table") != std::string::npos) {
+      reason += "; in TOML 1.0, an inline table has one line, and no comma at its end";
+    }
+    throw config_error(file, std::max(position.line, 1U), std::max(position.column, 1U), reason);
   }
   std::vector<problem> problems;
   configuration made;

@@ -59,14 +59,28 @@ std::string remedy_for(std::string_view key, std::span<const std::string_view> k
   return nearest.empty() ? key_list : "the nearest is '" + std::string(nearest) + "'";
 }
 
+// With the escapes that a key of TOML needs for control characters.
+std::string on_one_line(std::string_view key) {
+  constexpr std::string_view digits = "0123456789ABCDEF";
+  std::string text;
+  for (const char letter : key) {
+    if (const auto byte = static_cast<unsigned char>(letter); byte < ' ' || byte == 0x7F) {
+      text.append("\\u00").append({digits[byte >> 4U], digits[byte & 15U]});
+    } else {
+      text += letter;
+    }
+  }
+  return text;
+}
+
 }  // namespace
 
 std::string unknown_key(std::string_view path, std::string_view key,
                         std::span<const std::string_view> known) {
   key = key.substr(0, shown_bytes_max);
-  std::string text = "unknown key '" + std::string(key) + "'";
+  std::string text = "unknown key '" + on_one_line(key) + "'";
   if (!path.empty()) {
-    text.append(" in [").append(path.substr(0, shown_bytes_max)).append("]");
+    text.append(" in [").append(on_one_line(path.substr(0, shown_bytes_max))).append("]");
   }
   return text + "; " + remedy_for(key, known);
 }
