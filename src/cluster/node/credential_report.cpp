@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "cluster/services/storage_place.hpp"
+
 namespace casty::cluster {
 
 namespace {
@@ -27,7 +29,7 @@ observe::finding expiry_finding(const net::certificate_expiry& due, const std::s
 }  // namespace
 
 credential_report::credential_report(const cluster_options& options)
-    : certificate_file_(options.tls ? options.tls->certificate : "") {}
+    : certificate_file_(options.tls ? resolved_path(options.tls->certificate) : "") {}
 
 void credential_report::update(const net::certificate_status& status) {
   status_.change([&](net::certificate_status& kept) { kept = status; });

@@ -9,6 +9,7 @@
 
 #include "cluster/node/credential_report.hpp"
 #include "cluster/node/store_options.hpp"
+#include "cluster/services/storage_place.hpp"
 #include "consensus/threaded_store.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "os/process.hpp"
@@ -41,9 +42,12 @@ std::unique_ptr<net::tls_transport> tls_over(net::tcp_transport& below, const lo
   }
   const std::string own_host(options.advertise.empty() ? options.host
                                                        : net::parts_of(options.advertise).host);
-  const net::tls_options files{options.tls->ca,  options.tls->certificate,
-                               options.tls->key, options.tls->crl,
-                               own_host,         !listens};
+  const net::tls_options files{resolved_path(options.tls->ca),
+                               resolved_path(options.tls->certificate),
+                               resolved_path(options.tls->key),
+                               resolved_path(options.tls->crl),
+                               own_host,
+                               !listens};
   const net::tls_hooks hooks{
       .report =
           [log](std::string_view reason) {

@@ -93,6 +93,8 @@ void node_hosting::configure(const cluster_options& options, bool is_real) {
     return;
   }
   data_dir_ = options.data_dir;
+  std::error_code unknown;
+  start_folder_ = std::filesystem::current_path(unknown).string();
   has_seeds_ = !options.seed_nodes.empty();
   if (const configuration* const config = options.config.get();
       config != nullptr && !config->cluster_places.empty()) {
@@ -105,9 +107,11 @@ void node_hosting::configure(const cluster_options& options, bool is_real) {
 journal node_hosting::open_checked(storage_engine engine, const std::string& place,
                                    const logger& log, bool starts_empty) const {
   std::string shown = engine == storage_engine::postgres ? uri_without_secrets(place) : place;
+  std::string file;
   bool had_file = false;
   if (engine == storage_engine::sqlite) {
-    shown = std::string(sqlite_scheme) + checked_sqlite_path(place, config_file_);
+    file = checked_sqlite_path(place, config_file_);
+    shown = std::string(sqlite_scheme) + file;
     std::error_code failed;
     had_file = std::filesystem::exists(place, failed);
   }
@@ -116,7 +120,7 @@ journal node_hosting::open_checked(storage_engine engine, const std::string& pla
   // A default `data_dir` may have been copied together with its file.
   const bool has_same_file =
       had_file && !former.empty() &&
-      (data_dir_ == default_data_dir_of(place) || is_same_sqlite_file(former, place));
+      (data_dir_ == default_data_dir_of(file) || is_same_sqlite_file(former, place));
   const bool has_changed = !former.empty() && former != shown && !has_same_file;
   // Replicas can fill a file that is gone.
   reject_if(is_gone && !has_seeds_, "the file of " + shown +
@@ -127,9 +131,10 @@ journal node_hosting::open_checked(storage_engine engine, const std::string& pla
                 "; restore the former value, or move the data with casty cluster export and "
                 "import; if the new storage has the data, delete storage.txt in the data_dir '" +
                 data_dir_ + "'; to begin empty, empty that folder on all nodes");
-  journal opened = open_real(engine, place, log);
+  const std::string& resolved = file.empty() ? place : file;
+  journal opened = open_real(engine, resolved, log);
   log.info("the node has opened its storage", {{"storage", shown}});
-  findings->watch(engine, place, log);
+  findings->watch(engine, resolved, log);
   if (!data_dir_.empty() && former != shown) {
     record_storage(data_dir_, shown);
   }
@@ -148,8 +153,13 @@ journal node_hosting::opened_storage(const logger& log, bool starts_empty) {
     return *opened_;
   }
   const storage_engine engine = kind_of_storage(storage);
-  const std::string place =
+  std::string place =
       engine == storage_engine::sqlite ? storage.substr(sqlite_scheme.size()) : storage;
+  // The checks for mistakes in a path need it as it was written.
+  if (std::error_code unknown; engine == storage_engine::sqlite && !start_folder_.empty() &&
+                               std::filesystem::current_path(unknown) != start_folder_) {
+    place = (std::filesystem::path(start_folder_) / place).string();
+  }
   return opened_.emplace(open_simulated ? open_simulated(engine, place)
                                         : open_checked(engine, place, log, starts_empty));
 }

@@ -87,6 +87,7 @@ class node_hosting {
 
   std::string data_dir_;
   std::string config_file_;
+  std::string start_folder_;  // relative paths begin there
   bool has_seeds_ = false;
   detail::locked<std::vector<std::function<void()>>> start_checks_;
   std::mutex mutex_;

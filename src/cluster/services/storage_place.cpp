@@ -78,6 +78,12 @@ void record_storage(const std::string& data_dir, const std::string& storage) {
   std::ofstream(std::filesystem::path(data_dir) / "storage.txt") << storage << '\n';
 }
 
+std::string resolved_path(const std::string& path) {
+  std::error_code failed;
+  const std::filesystem::path resolved = std::filesystem::absolute(path, failed);
+  return path.empty() || failed ? path : resolved.string();
+}
+
 std::string default_data_dir_of(const std::string& file) { return file + data_dir_extension; }
 
 std::string find_data_dir_beside(const std::string& file, const std::string& address) {

@@ -44,4 +44,8 @@ struct node_addresses {
 /// Ignores failures, like `record_storage`.
 void record_addresses(const std::string& data_dir, const node_addresses& addresses);
 
+/// A path that still names the same file after the program has changed its working directory. An
+/// empty path stays empty.
+[[nodiscard]] std::string resolved_path(const std::string& path);
+
 }  // namespace casty::cluster
