@@ -17,6 +17,12 @@ bool entity_queues::are_quiet(const std::string& id) const noexcept {
          std::ranges::all_of(found->second, [](const parcel_ptr& each) { return each->is_quiet; });
 }
 
+bool entity_queues::has_tells() const noexcept {
+  return std::ranges::any_of(queues_, [](const auto& each) {
+    return std::ranges::any_of(each.second, is_tell_of_program);
+  });
+}
+
 void entity_queues::push(parcel_ptr parcel) {
   parcel_list& queue = queues_[parcel->entity()];
   queue.push_back(std::move(parcel));

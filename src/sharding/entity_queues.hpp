@@ -20,6 +20,7 @@ class entity_queues {
   [[nodiscard]] std::size_t size_of(const std::string& id) const noexcept;
   /// True if none of the entity's messages counts as a use.
   [[nodiscard]] bool are_quiet(const std::string& id) const noexcept;
+  [[nodiscard]] bool has_tells() const noexcept;
 
   void push(parcel_ptr parcel);
   /// Puts messages before those that wait for the entity.

@@ -28,6 +28,11 @@ using detail::shard_parcel;
   return header.sender == sender_kind::unknown && header.request == 0;
 }
 
+/// Neither a flush, nor a message with which casty itself wakes an entity.
+[[nodiscard]] inline bool is_tell_of_program(const parcel_ptr& parcel) noexcept {
+  return is_tell(parcel->header) && parcel->flush == 0 && !parcel->is_quiet;
+}
+
 using parcel_queue = std::deque<parcel_ptr>;
 /// For the messages of one entity. An empty `parcel_queue` would take 650 bytes.
 using parcel_list = std::vector<parcel_ptr>;

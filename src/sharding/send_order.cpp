@@ -1,5 +1,6 @@
 #include "sharding/send_order.hpp"
 
+#include <algorithm>
 #include <new>
 #include <utility>
 
@@ -198,6 +199,11 @@ void send_order::release_due() {
       entities_.erase(entities_.find(entity->id));
     }
   }
+}
+
+bool send_order::has_waiting_tells() const noexcept {
+  return std::ranges::any_of(entities_,
+                             [](const auto& each) { return !each.second->waiting.empty(); });
 }
 
 void send_order::stop_waiting() {

@@ -90,6 +90,10 @@ class shard_region final : public shard_observer {
   void node_terminates() override {
     tell_all(sharding::runner_event([](auto& runner) { runner.order().stop_waiting(); }));
   }
+  void finish(const std::shared_ptr<shard_pass>& pass, bool has_successor) override {
+    tell_all(sharding::runner_event(
+        [pass, has_successor](auto& runner) { runner.finishing().begin(pass, has_successor); }));
+  }
   // `client_host::leave` makes the hold.
   void flush(const std::shared_ptr<void>& hold) override {
     tell_all(event_for(&shard::flush, std::static_pointer_cast<std::atomic<bool>>(hold)));
@@ -210,6 +214,9 @@ shard_actors open_shards(clustered_actor_system& node, const shard_protocol& pro
     throw;
   }
   enlist(services_of(node)->measures.entity_types, shared->meter);
+  if (!shared->storage->layout().is_data) {
+    services_of(node)->termination.youngest_host = number_of(shards->back().actor);
+  }
   shared->storage->shards().connect();
   return shards;
 }

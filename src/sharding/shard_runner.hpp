@@ -6,10 +6,12 @@
 #include <atomic>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -21,6 +23,7 @@
 #include "sharding/entity_list.hpp"
 #include "sharding/send_order.hpp"
 #include "sharding/shard.hpp"
+#include "sharding/shard_finishing.hpp"
 #include "sharding/shard_host.hpp"
 #include "sharding/shard_meter.hpp"
 #include "sharding/spawn_rules.hpp"
@@ -66,6 +69,9 @@ class shard_runner final : public shard_host {
 
   [[nodiscard]] shard& logic() noexcept { return shard_; }
   [[nodiscard]] send_order& order() noexcept { return order_; }
+  [[nodiscard]] shard_finishing& finishing() noexcept { return finishing_; }
+  /// Replaces an earlier call with this key.
+  void call_after(std::string_view key, duration delay, std::function<void()> call);
   /// Whether each ask needs a carrier, with which its entity or its mailbox can refuse it.
   [[nodiscard]] bool carries_asks() const noexcept { return carries_asks_; }
   [[nodiscard]] shard_meter& meter() noexcept { return meter_; }
@@ -186,6 +192,7 @@ class shard_runner final : public shard_host {
   std::uint64_t searched_epoch_ = 0;
   std::map<std::string, std::uint64_t> publisher_epochs_;
   send_order order_{*this, shard_};
+  shard_finishing finishing_{*this};
 };
 
 /// @param shard_actor  It has started, and has not ended.

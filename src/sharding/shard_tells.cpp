@@ -1,5 +1,6 @@
-// The tells of this node when their owner is removed, and when a client terminates.
+// The tells of this node when their owner is removed, and when the node terminates.
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <memory>
 #include <utility>
@@ -8,10 +9,40 @@
 
 namespace casty::sharding {
 
-void shard::flush(std::shared_ptr<std::atomic<bool>> has_failed) {
-  if (flushing_ == 0 && owner_ != 0 && sent_tells_ != 0 && std::exchange(has_sent_, false)) {
+void shard::begin_finishing(entity_wait behind_entities) {
+  behind_entities_ = std::move(behind_entities);
+  last_direct_ = {};
+}
+
+void shard::note_traffic(const parcel_ptr& parcel) noexcept {
+  last_direct_ = {};  // the next message must not take the fast path either
+  if (parcel->header.origin != self_) {
+    traffic_.has_foreign_messages = traffic_.has_foreign_messages || parcel->flush == 0;
+  } else if (is_tell_of_program(parcel)) {
+    traffic_.has_own_tells = true;
+  }
+}
+
+bool shard::has_waiting_tells() const noexcept {
+  const auto has_tells = [](const parcel_queue* queue) {
+    return std::ranges::any_of(*queue, is_tell_of_program);
+  };
+  return std::ranges::any_of(std::array{&held_, &kept_, &early_}, has_tells) ||
+         entities_.has_waiting_tells();
+}
+
+void shard::flush_tells() {
+  if (std::exchange(tells_at_last_flush_, sent_tells_) != sent_tells_) {
+    traffic_.has_own_tells = true;
+  }
+  if (flushing_ == 0 && owner_ != 0 && !is_owner() && sent_tells_ != 0 &&
+      std::exchange(has_sent_, false)) {
     switch_path(owner_, epoch_);
   }
+}
+
+void shard::flush(std::shared_ptr<std::atomic<bool>> has_failed) {
+  flush_tells();
   const auto needs_flush = [](const parcel_ptr& each) { return is_tell(each->header); };
   if ((flushing_ != 0 && sent_tells_ != 0) || std::ranges::any_of(held_, needs_flush)) {
     flush_hold_ = std::move(has_failed);
@@ -26,6 +57,10 @@ void shard::flush_timed_out() {
     if (sent_tells_ != 0 && peers_.find(former_owner_) != nullptr) {
       *flush_hold_ = true;
     }
+  }
+  if (behind_entities_ && flushing_ != 0 && sent_tells_ != 0) {  // the next pass repeats it
+    has_sent_ = true;
+    traffic_.has_own_tells = true;
   }
   flushed(flushing_);
 }

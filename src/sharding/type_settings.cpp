@@ -112,8 +112,13 @@ chosen_limits limits_of(const type_config& config, const sharding_options& code)
 
 spawn_settings spawn_settings_of(const type_config& config, const sharding_options& code) {
   actor_settings own = config.entry;
-  if (code.mailbox.capacity != mailbox::as_configured) {
-    own.mailbox = {code.mailbox.capacity, code.mailbox.overflow};
+  const bool has_policy = code.mailbox.overflow != overflow::as_configured;
+  if (code.mailbox.capacity != mailbox::as_configured &&
+      (code.mailbox.capacity != 0 || !has_policy)) {
+    own.mailbox.capacity = code.mailbox.capacity;
+  }
+  if (has_policy) {
+    own.mailbox.overflow = code.mailbox.overflow;
   }
   if (code.dispatcher != dispatcher::as_configured) {
     own.dispatcher = code.dispatcher;

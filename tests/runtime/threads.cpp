@@ -246,9 +246,9 @@ TEST_CASE("runtime/threads: terminate returns at its deadline although a handler
     CHECK_FALSE(system.drain(casty::duration::milliseconds(10)));
     CHECK_FALSE(system.terminate(casty::duration::milliseconds(50)));
     CHECK_FALSE(system.terminate());
+    ends = true;
+    ends.notify_all();
   }
-  ends = true;
-  ends.notify_all();
 }
 
 struct Keep {

@@ -207,7 +207,6 @@ TEST_CASE("sharding/sharded: errors escape a name, and bad_name states the rule"
     const Contains rule("'a\\n\\xFF' is not a valid name; use at most 127 ASCII letters");
     auto& system = node.system();
 
-    CHECK_THROWS_WITH(system.spawn(support::account("a", state.journal), "a\n\xFF"), rule);
     CHECK_THROWS_WITH(support::spawn_stored_accounts(node, state.journal, {}, "a\n\xFF"), rule);
     CHECK_THROWS_WITH((void)system.barrier("a\n\xFF", 2, duration::seconds(1)).get(),
                       Contains("'a\\n\\xFF' for 2 parties"));

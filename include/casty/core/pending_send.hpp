@@ -51,6 +51,8 @@ struct permit_guard {
 // Functions for a sender that is the currently running actor.
 [[nodiscard]] ask_state* block_until_permit(envelope* message, std::coroutine_handle<> waiting);
 void end_blocked_send(ask_state* offered) noexcept;
+// Like `end_blocked_send`, but throws if the send has failed because it closed a cycle.
+void finish_blocked_send(ask_state* offered);
 // The result of a send that need not wait: dead_target if the receiver has stopped.
 [[nodiscard]] errc refusal_of_stopped(const actor_handle& to) noexcept;
 // For senders that are not actors. Calls `then` once: with `errc{}` when the message is in the
@@ -99,8 +101,8 @@ class waiting_send {
 /// If the `pending_send` is destroyed before it was awaited, the message is not sent. If the
 /// receiver stops during the wait, the message becomes a dead letter.
 ///
-/// @throws  `co_await` throws `casty::error` with mailbox_full if the receiver is the sender, which
-///          would wait forever.
+/// @throws  `co_await` throws `casty::error` with mailbox_full if the send would wait forever: the
+///          receiver is the sender, or waits for room in the sender's mailbox, also through others.
 /// @thread  Any. A coroutine resumes where it would after a `future`.
 class [[nodiscard]] pending_send {
  public:
@@ -142,9 +144,9 @@ class [[nodiscard]] pending_send {
     detail::await_permit(std::exchange(message_, nullptr), waiting, &waiting.promise(), blocked_,
                          guest_);
   }
-  void await_resume() noexcept {
+  void await_resume() {
     if (blocked_ != nullptr) {
-      detail::end_blocked_send(std::exchange(blocked_, nullptr));
+      detail::finish_blocked_send(std::exchange(blocked_, nullptr));
     }
   }
 

@@ -75,7 +75,7 @@ class actor_context {
   ///
   /// @param name  Unique among the running children: 1 to 127 letters, digits and
   ///              `-_.~:@+=,!*()'&;$`, not beginning with `$`. Empty for no name.
-  /// @throws      `casty::error` with name_taken or bad_name. With bad_behavior if `child` is
+  /// @throws      `casty::error` with name_taken. With bad_behavior if `child` is
   ///              `same`, `unhandled` or `restart`. With unavailable if the thread of a blocking
   ///              child cannot be started.
   template <class Child>

@@ -136,9 +136,10 @@ namespace behaviors {
 /// `pool(5, worker(), {.strategy = routing::random})`.
 ///
 /// - If the mailbox of a routee with backpressure is full, the router chooses another routee. If
-///   all are full, the message becomes a dead letter.
-/// - A consistent hash never chooses another routee, so the message becomes a dead letter
-///   immediately.
+///   all are full, it waits, and so its own mailbox fills. A consistent hash never chooses another
+///   routee, and a broadcast waits for each one.
+/// - A limit on either side bounds the whole pool. Routees without a capacity get that of the
+///   router, with backpressure. A router without one gets as much as its routees with backpressure.
 /// - A routee that stops is not replaced, and the router stops with the last one. To keep routees
 ///   after a failure, supervise them: `pool(5, supervise(worker(), …))`.
 /// - The routees are distributed over all workers of the system, so that they run in parallel.

@@ -26,6 +26,18 @@ class actor_system;
 
 namespace detail {
 
+// These macros of libstdc++ change the layout of standard types, so a program needs the setting of
+// the library. Otherwise the linker misses one of these names.
+#ifdef _GLIBCXX_DEBUG
+#define CASTY_STANDARD_LAYOUT library_built_with_GLIBCXX_DEBUG
+#elif defined(_GLIBCXX_USE_CXX11_ABI) && !_GLIBCXX_USE_CXX11_ABI
+#define CASTY_STANDARD_LAYOUT library_built_without_GLIBCXX_USE_CXX11_ABI
+#else
+#define CASTY_STANDARD_LAYOUT library_built_with_CXX11_ABI_and_without_GLIBCXX_DEBUG
+#endif
+extern const char CASTY_STANDARD_LAYOUT;
+[[gnu::used]] inline const char* const required_standard_layout = &CASTY_STANDARD_LAYOUT;
+
 [[nodiscard]] system_services* services_of(actor_system& system) noexcept;
 // Spawns an actor of casty itself, on the first worker, which also handles the network. A proxy has
 // the path of its remote actor. The configuration does not apply.
@@ -89,7 +101,7 @@ class actor_system {
   /// the actor by its name: see `clustered_actor_system`.
   ///
   /// @param name  Unique among running actors without a parent; see `actor_context::spawn`.
-  /// @throws      `casty::error` with name_taken, bad_name or system_terminated. With bad_behavior
+  /// @throws      `casty::error` with name_taken or system_terminated. With bad_behavior
   ///              if `first` is `same`, `unhandled` or `restart`. With unavailable if the thread of
   ///              a blocking actor cannot be started.
   template <class Protocol>
@@ -260,16 +272,20 @@ class actor_system {
   /// True from the beginning of the termination on, before the first hook runs.
   [[nodiscard]] bool is_terminating() const noexcept;
 
-  /// Runs the hooks of `before_termination`. Then it stops all actors and ends the workers, like
-  /// the destructor, within `deadline`. Later messages become dead letters, and pending asks fail.
-  /// Other nodes notify the watchers of this system's actors. A second call waits for the first
-  /// one, and returns its result.
+  /// Runs the hooks of `before_termination`. Then it lets the actors handle their messages, and
+  /// those that these cause, stops all actors and ends the workers, within `deadline`. Later
+  /// messages become dead letters, and pending asks fail. Other nodes notify the watchers of this
+  /// system's actors. A second call waits for the first one, and returns its result.
+  ///
+  /// Actors with an exit action or lifecycle hooks stop one after the other, the youngest sibling
+  /// first, so that older ones handle their last messages.
   ///
   /// Suspended handlers may finish during the first half of this time, because a reply can come
   /// from any thread. After 1 s the log names their actors, and what they await. Handlers that
   /// sleep beyond the first half are stopped at once.
   ///
-  /// @returns  False if an actor did not stop in time. The log names it.
+  /// @returns  False if messages were lost, or an actor did not stop in time. The log has their
+  ///           number, and names that actor. The destructor waits for its handler.
   bool terminate(duration deadline = duration::seconds(10));
 
   /// Waits for SIGINT or SIGTERM, then terminates the system within its shutdown deadline. For

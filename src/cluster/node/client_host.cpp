@@ -60,6 +60,7 @@ void client_host::leave() {
       [&] { return is_released() || (!shards_.has_lease() && transport_.now() >= needs_lease_at); },
       last_flush_timeout);
   if ((!is_released() || *has_failed) && !detail::services_of(system_)->is_killed) {
+    detail::services_of(system_)->termination.is_cut_short = true;
     system_.log().warning(
         "this client terminates, and its last messages may not have reached their entities");
   }

@@ -147,6 +147,11 @@ struct clustered_actor_system::parts {
       start_membership();
     }
     node.finish_jobs = [this](duration timeout) { return finish_jobs(timeout); };
+    node.has_shards = [this] { return has_entities(); };
+    node.pass_shards = [this](std::shared_ptr<detail::shard_pass> pass) {
+      platform->transport().post(
+          [this, pass = std::move(pass)] { services().shards.finish(pass); });
+    };
     node.leave_cluster = [this] { leave_cluster(); };
     node.program_started = [this, &system, has_storage = !options.storage.empty()] {
       membership->services().hosting.run_start_checks();
@@ -269,6 +274,10 @@ struct clustered_actor_system::parts {
     return true;
   }
 
+  [[nodiscard]] bool has_entities() const {
+    return has_cluster && !services().shards.type_names().empty();
+  }
+
   bool finish_jobs(duration timeout) {
     return pass_data_phase(cluster::data_phase::finishing_jobs, timeout,
                            "reserved elements were not acknowledged in time, and will return; "
@@ -289,8 +298,8 @@ struct clustered_actor_system::parts {
       platform->wait_until([] { return false; }, duration::seconds(2));
     }
     const duration since = platform->transport().now();
-    const bool has_entities = has_cluster && !services().shards.type_names().empty();
-    if (has_entities) {
+    const bool had_entities = has_entities();
+    if (had_entities) {
       finish_requests(since);
     }
     platform->transport().post([this, since] { membership->leave(since); });
@@ -302,7 +311,7 @@ struct clustered_actor_system::parts {
       };
       platform->wait_until(has_left, leave_timeout);
     }
-    if (has_entities) {  // this node forwards the replies to some asks
+    if (had_entities) {  // this node forwards the replies to some asks
       // A long wait for copies has used up this time.
       const duration left =
           since + reply_timeout + leave_timeout + reply_timeout - platform->transport().now();
@@ -337,6 +346,7 @@ clustered_actor_system::clustered_actor_system(const cluster_options& options)
   } else if (!options.data_dir.empty()) {
     cluster::check_owner_of_data_dir(options);
   }
+  settled.data_dir = cluster::resolved_path(settled.data_dir);
   parts_ = std::make_unique<parts>(*this, settled, std::move(network));
   if (!options.data_dir.empty()) {
     cluster::record_owner_of_data_dir(options);
@@ -477,9 +487,9 @@ future<barrier_passed> clustered_actor_system::barrier(std::string_view name, st
 // Ends the actors first, because they use the node. Then waits until their messages are sent, but
 // only for a limited time, because peers may not accept them.
 bool clustered_actor_system::terminate_and_flush() {
-  const bool have_ended = terminate();
+  (void)terminate();
   parts_->platform->wait_until([this] { return parts_->node.is_idle(); }, flush_timeout_max);
-  return have_ended;
+  return detail::engine_of(*inside()).has_ended();
 }
 
 clustered_actor_system::~clustered_actor_system() { end(); }

@@ -223,6 +223,17 @@ void node_shards::find_table_obstacle(const cluster_state& state, const std::str
   });
 }
 
+void node_shards::finish(const std::shared_ptr<casty::detail::shard_pass>& pass) {
+  const cluster_state* const state = host_.state();
+  const auto can_succeed = [&](member_id id) { return id != self_ && can_receive(*state, id); };
+  for (const auto& [name, type] : types_) {
+    const bool is_known = state != nullptr && state->get().shards.contains(name);
+    type.observer->finish(pass,
+                          is_known && type.options.pinned_to.empty() &&
+                              std::ranges::any_of(state->get().shards.at(name).hosts, can_succeed));
+  }
+}
+
 void node_shards::flush(const std::shared_ptr<void>& hold) {
   for (const auto& [name, type] : types_) {
     type.observer->flush(hold);

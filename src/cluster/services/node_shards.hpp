@@ -123,6 +123,8 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
       }
     });
   }
+  /// See `shard_observer::finish`.
+  void finish(const std::shared_ptr<casty::detail::shard_pass>& pass);
   /// See `shard_observer::flush`.
   void flush(const std::shared_ptr<void>& hold);
 

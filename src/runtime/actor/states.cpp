@@ -14,10 +14,19 @@
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/limited_log.hpp"
 #include "runtime/messaging/stashed_results.hpp"
+#include "runtime/services/system_services.hpp"
 
 namespace casty::detail {
 
 namespace {
+
+// Only the first call writes, because all workers share the flag.
+void note_stop_hook() noexcept {
+  std::atomic<bool>& has_hooks = worker::current()->system.termination.has_stop_hooks;
+  if (!has_hooks.load(std::memory_order_relaxed)) {
+    has_hooks.store(true, std::memory_order_relaxed);
+  }
+}
 
 void open_scope(cell* actor, interceptor& layer) {
   rare_data& rare = *actor->rare;
@@ -137,6 +146,9 @@ void note_entered_layer(cell* actor, interceptor& layer) {
   if (operations.is_state) {
     open_scope(actor, layer);
     return;
+  }
+  if (operations.hook != nullptr) {
+    note_stop_hook();
   }
   actor_states* const states = actor->rare->states.get();
   if (states == nullptr || (operations.strategy == nullptr && operations.hook == nullptr)) {
@@ -258,6 +270,7 @@ void add_exit_action(cell* actor, shared_function<void()> action) {
                 "ctx.on_exit needs a behaviors::state; use that in place of behaviors::setup");
   }
   states->exit_actions.push_back({states->current, std::move(action)});
+  note_stop_hook();
 }
 
 work_stamp stamp_timer(cell* actor, std::string_view name, std::optional<work_stamp> replaced) {

@@ -4,7 +4,7 @@
 #include "runtime/actor/death_watch.hpp"
 #include "runtime/actor/timers.hpp"
 #include "runtime/messaging/ask.hpp"
-#include "runtime/messaging/bounded_mailbox.hpp"
+#include "runtime/messaging/blocked_sends.hpp"
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/mailbox_front.hpp"

@@ -553,7 +553,7 @@ bool worker::run_pending_transitions(cell* actor) {
     end_handler(actor);
   }
   envelope* message = std::exchange(handling_, nullptr);
-  if (made != step::unhandled) {
+  if (made != step::unhandled && made != step::forwarded) {
     destroy_message_of(message);
   }
   apply_result(actor, message, made);

@@ -4,17 +4,15 @@
 #include <new>
 #include <utility>
 
-#include "casty/core/reply_to.hpp"
-#include "casty/runtime/ask.hpp"
 #include "core/assert.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
+#include "runtime/messaging/blocked_sends.hpp"
 #include "runtime/messaging/dead_letters.hpp"
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/messaging/limited_log.hpp"
 #include "runtime/messaging/permit_counters.hpp"
-#include "runtime/messaging/traced_messages.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/mailbox_front.hpp"
 
@@ -27,84 +25,21 @@ constexpr duration overflow_rest = duration::seconds(10);
 constexpr std::string_view overflow_text =
     "a mailbox is full, its receiver is too slow: further messages become dead letters";
 
-// The reply to a blocked sender whose message was accepted. It is an error code without a value,
-// because a value for a sender that no longer waits would become a dead letter.
-struct accepted {};
-constexpr errc accepted_code = errc::no_reply;
-
-// The receiver and a `waiting_send` each have a reference to the ask. The first one that claims it
-// ends the wait, and the other one releases its reference here.
-[[nodiscard]] bool claim_sender(ask_state* sender) noexcept {
-  if (__atomic_exchange_n(&sender->has_replier, std::uint8_t{1}, __ATOMIC_ACQ_REL) == 0) {
-    return true;
-  }
-  drop_reference(sender);
-  return false;
-}
-
-// The sender has a permit.
-void accept(worker& worker, blocked_send& waiting) noexcept {
-  envelope* message = std::exchange(waiting.message, nullptr);
-  ask_state* const sender = std::exchange(waiting.sender, nullptr);
-  if (!claim_sender(sender)) {
-    unreserve({message->actor, message->generation, 0}, message->operations->is_urgent);
-    discard(message);
-    return;
-  }
-  message->flags |= envelope::has_permit;
-  worker.deliver(message);
-  send_reply(sender, accepted_code);
-}
-
 // Gives free permits to blocked senders, in order.
 inline void accept_blocked_sends(worker& worker, cell* actor, bool is_urgent) noexcept {
-  std::list<blocked_send>& blocked = actor->rare->bound->class_of(is_urgent).blocked_sends;
+  bounded_class& of_kind = actor->rare->bound->class_of(is_urgent);
+  std::list<blocked_send>& blocked = of_kind.blocked_sends;
   while (!blocked.empty() && reserve(handle_of(actor), is_urgent) == permit_state::reserved) {
     blocked_send first = std::move(blocked.front());
     blocked.pop_front();
-    accept(worker, first);
+    accept_send(worker, first);
   }
-}
-
-void refuse(worker& worker, blocked_send& waiting, dead_letter_reason reason) noexcept {
-  envelope* const message = std::exchange(waiting.message, nullptr);
-  ask_state* const sender = std::exchange(waiting.sender, nullptr);
-  if (!claim_sender(sender)) {
-    discard(message);
-    return;
-  }
-  ++worker.arrived;
-  worker.to_dead_letters(message, reason);
-  send_reply(sender, errc::dead_target);
-}
-
-[[nodiscard]] bool is_cancelled(const blocked_send& waiting) noexcept {
-  return __atomic_load_n(&waiting.sender->has_replier, __ATOMIC_ACQUIRE) != 0;
-}
-
-// The entries leave the list before they are destroyed, because a destructor may send.
-void remove_cancelled_sends(std::list<blocked_send>& blocked) noexcept {
-  std::list<blocked_send> cancelled;
-  for (auto next = blocked.begin(); next != blocked.end();) {
-    if (const auto each = next++; is_cancelled(*each)) {
-      cancelled.splice(cancelled.end(), blocked, each);
-    }
+  if (!of_kind.room_listeners.empty()) [[unlikely]] {
+    (void)std::exchange(of_kind.room_listeners, {});
   }
 }
 
 }  // namespace
-
-blocked_send::~blocked_send() {
-  if (sender == nullptr) {
-    return;
-  }
-  if (claim_sender(sender)) {
-    to_dead_letters(nullptr, message, dead_letter_reason::system_terminated);
-    send_reply(sender, errc::system_terminated);
-  } else {
-    discard(message);
-  }
-}
 
 void bind_mailbox(cell* actor, const mailbox& to, std::uint16_t exempt, bool is_own) {
   rare_data& rare = rare_data_of(actor);
@@ -112,7 +47,9 @@ void bind_mailbox(cell* actor, const mailbox& to, std::uint16_t exempt, bool is_
   made->capacity = to.capacity & ~counts_handled;
   made->exempt = exempt;
   const bool throws = to.overflow == overflow::throw_error;
-  made->overflow = throws ? overflow::backpressure : to.overflow;
+  made->overflow = throws || to.overflow == limits_only_sends ? overflow::backpressure
+                   : to.overflow == overflow::as_configured   ? overflow::drop_new
+                                                              : to.overflow;
   made->counts_current = (to.capacity & counts_handled) != 0;
   if (made->overflow == overflow::backpressure) {
     made->record = take_counter(made->capacity, throws, is_own);
@@ -121,6 +58,9 @@ void bind_mailbox(cell* actor, const mailbox& to, std::uint16_t exempt, bool is_
   rare.bound = std::move(made);
   __atomic_store_n(&actor->permits, permits, __ATOMIC_RELEASE);
   actor->flags |= bounded;
+  if (to.overflow == limits_only_sends) {
+    set_tell_capacity(handle_of(actor), unbounded);
+  }
 }
 
 bool acquire_missing_permit(envelope* message) noexcept {
@@ -152,8 +92,9 @@ void unbind_mailbox(worker& worker, cell* actor) noexcept {
     while (!each->blocked_sends.empty()) {
       blocked_send first = std::move(each->blocked_sends.front());
       each->blocked_sends.pop_front();
-      refuse(worker, first, dead_letter_reason::stopped);
+      refuse_send(worker, first, dead_letter_reason::stopped);
     }
+    (void)std::exchange(each->room_listeners, {});
   }
 }
 
@@ -330,20 +271,6 @@ std::uint32_t waiting_at(const actor_handle& actor) noexcept {
   return count_in(counter_at(number).state.load(std::memory_order_acquire));
 }
 
-void on_blocked_send(worker& worker, cell* actor, blocked_send& made) noexcept {
-  const bool is_urgent = made.message->operations->is_urgent;
-  if (actor == nullptr) {
-    refuse(worker, made, dead_letter_reason::no_such_actor);
-  } else if ((actor->flags & ending) != 0 || (actor->flags & bounded) == 0) {
-    refuse(worker, made, dead_letter_reason::stopped);
-  } else if (actor->rare->bound->class_of(is_urgent).blocked_sends.empty() &&
-             reserve(handle_of(actor), is_urgent) == permit_state::reserved) {
-    accept(worker, made);
-  } else {
-    actor->rare->bound->class_of(is_urgent).blocked_sends.push_back(std::move(made));
-  }
-}
-
 bool try_acquire_permit(const actor_handle& to, bool is_urgent) noexcept {
   return reserve(to, is_urgent) != permit_state::full;
 }
@@ -382,81 +309,4 @@ void on_permit_released(worker& worker, cell* actor) noexcept {
   }
 }
 
-ask_state* block_until_permit(envelope* message, std::coroutine_handle<> waiting) {
-  worker& worker = *worker::current();
-  if (message->actor == worker.running) {
-    discard(message);
-    throw error(errc::mailbox_full, "an actor cannot wait for capacity in its own mailbox");
-  }
-  ask_state* block = open_ask(worker.running, reply_operations_of<accepted>);
-  cancel_timeout(block);  // a blocked send has no timeout
-  (void)await_reply(block, waiting);
-  attach_trace(message);
-  post(make_system_message<blocked_send>(system_message::blocked_send,
-                                         {message->actor, message->generation, 0}, message, block));
-  return block;
-}
-
-namespace {
-
-// The callback of a sender that is not an actor.
-struct blocked_send_end {
-  void* callback;
-  void (*then)(void* callback, errc failure);
-};
-
-void end_callback_send(ask_state* offered, errc failure) noexcept {
-  const ask_handle taken(offered);
-  auto* end = static_cast<blocked_send_end*>(offered->waiting);
-  const auto [callback, then] = *end;
-  free_block(end, sizeof(blocked_send_end));
-  try {
-    then(callback, failure == accepted_code ? errc{} : failure);
-  } catch (...) {
-    report_callback(offered);
-  }
-}
-
-}  // namespace
-
-ask_state* block_until_permit(envelope* message, void* callback,
-                              void (*then)(void* callback, errc failure)) {
-  auto* end = ::new (allocate_block(sizeof(blocked_send_end))) blocked_send_end{callback, then};
-  ask_state* block =
-      open_future(*home_of(message->actor), reply_operations_of<accepted>, duration::max());
-  add_reference(block);
-  on_reply(block, end, &end_callback_send);
-  post(make_system_message<blocked_send>(system_message::blocked_send,
-                                         {message->actor, message->generation, 0}, message, block));
-  return block;
-}
-
-errc refusal_of_stopped(const actor_handle& to) noexcept {
-  return load(to.actor->generation) == to.generation ? errc{} : errc::dead_target;
-}
-
-void end_blocked_send(ask_state* offered) noexcept { release_asker(offered); }
-
 }  // namespace casty::detail
-
-casty::waiting_send::~waiting_send() {
-  if (blocked_ != nullptr) {
-    detail::drop_reference(blocked_);
-  }
-}
-
-// The worker of the receiver destroys the message.
-bool casty::waiting_send::cancel() noexcept {
-  using namespace detail;
-  ask_state* const sender = std::exchange(blocked_, nullptr);
-  if (sender == nullptr || !claim_sender(sender)) {
-    return false;
-  }
-  const auto remove = [](worker& /*worker*/, cell* receiver, worker_call& /*call*/) {
-    remove_cancelled_sends(receiver->rare->bound->ordinary.blocked_sends);
-    remove_cancelled_sends(receiver->rare->bound->urgent.blocked_sends);
-  };
-  post(make_system_message<worker_call>(system_message::call, to_, remove));
-  send_reply(sender, errc::mailbox_full);
-  return true;
-}

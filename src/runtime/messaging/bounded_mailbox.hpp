@@ -5,6 +5,8 @@
 
 #include <cstdint>
 #include <list>
+#include <memory>
+#include <vector>
 
 #include "casty/core/mailbox.hpp"
 #include "casty/core/pending_send.hpp"
@@ -47,6 +49,7 @@ void overflow_to_dead_letters(envelope* message) noexcept;
 struct bounded_class {
   std::uint32_t waiting = 0;  // messages in the mailbox; not used with backpressure
   std::list<blocked_send> blocked_sends;
+  std::vector<std::shared_ptr<void>> room_listeners;  // see `listen_for_room`
 };
 
 // The bound of a mailbox. Threads: the actor's worker, except for the counter that `record` names,
@@ -102,11 +105,12 @@ void end_current(worker& worker, cell* actor) noexcept;
 inline constexpr std::uint32_t counts_handled = 1U << 31;
 // The greatest capacity that can be combined with `counts_handled`.
 inline constexpr std::uint32_t unbounded = counts_handled - 2;
+// Like `backpressure`, but a `tell` may exceed the capacity until `set_tell_capacity` limits it.
+inline constexpr auto limits_only_sends = static_cast<overflow>(254);
 // The number of messages that were sent to an actor and not handled yet. Counted only for mailboxes
 // with backpressure; 0 for others.
 [[nodiscard]] std::uint32_t waiting_at(const actor_handle& actor) noexcept;
 
-void on_blocked_send(worker& worker, cell* actor, blocked_send& made) noexcept;
 // A sender has released a permit.
 void on_permit_released(worker& worker, cell* actor) noexcept;
 

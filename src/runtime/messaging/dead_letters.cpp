@@ -20,6 +20,9 @@ namespace {
 __attribute__((tls_model("initial-exec"))) constinit thread_local errc current_drop_error =
     errc::no_reply;
 
+// See `accepted_drop`.
+constinit thread_local bool drops_accepted = false;
+
 errc error_for(dead_letter_reason reason) noexcept {
   switch (reason) {
     case dead_letter_reason::no_such_actor:
@@ -111,6 +114,21 @@ void keep_for_observer(worker& worker, std::string_view type, const actor_handle
   }
 }
 
+// The sender of a dropped ask learns of it. So an ask counts only if time has run out.
+void count_if_lost(system_services& system, const envelope* message,
+                   dead_letter_reason reason) noexcept {
+  using enum dead_letter_reason;
+  const bool is_of_program = message->kind != envelope_kind::system &&
+                             message->kind != envelope_kind::reply && !message->operations->is_own;
+  const bool is_of_stop = reason == stopped || reason == no_such_actor ||
+                          reason == system_terminated || reason == peer_lost;
+  if (is_of_program && is_of_stop &&
+      (system.termination.is_cut_short ||
+       (drops_accepted && (message->flags & envelope::of_ask) == 0))) {
+    ++system.termination.lost_messages;
+  }
+}
+
 // Drops a reply or a system message that no worker accepts any more.
 void drop_system_message(envelope* message) noexcept {
   if (message->kind == envelope_kind::reply) {
@@ -137,6 +155,11 @@ bool tells_of_loss(const envelope* message) noexcept {
                          type.name == meta::type_name<unhandled_message>);
 }
 
+accepted_drop::accepted_drop(bool applies) noexcept
+    : outer_(std::exchange(drops_accepted, applies)) {}
+
+accepted_drop::~accepted_drop() { drops_accepted = outer_; }
+
 errc drop_error() noexcept { return current_drop_error; }
 
 void to_dead_letters(system_services* system, envelope* message,
@@ -144,6 +167,10 @@ void to_dead_letters(system_services* system, envelope* message,
   if (message->kind != envelope_kind::reply && (message->flags & carrier_flag) != 0) {
     message = unwrap_lost_ask(message, reason);
   }
+  if (system != nullptr && system->is_terminating.load(std::memory_order_relaxed)) {
+    count_if_lost(*system, message, reason);
+  }
+  const accepted_drop of_destructors(false);
   const std::string_view name = message->operations->name;
   if (system != nullptr && message->kind != envelope_kind::system && !tells_of_loss(message)) {
     const actor_handle to{message->actor, message->generation, 0};
@@ -195,6 +222,11 @@ void undeliverable(worker_inbox& closed, system_services* system, envelope* mess
     drop_system_message(message);
   } else {
     closed.refused.fetch_add(1, std::memory_order_relaxed);
+    if (system == nullptr) {
+      use_system_of(closed, [message](system_services& ending) {
+        count_if_lost(ending, message, dead_letter_reason::system_terminated);
+      });
+    }
     to_dead_letters(system, message, dead_letter_reason::system_terminated);
   }
 }

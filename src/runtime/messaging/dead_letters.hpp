@@ -22,4 +22,17 @@ void undeliverable(worker_inbox& closed, system_services* system, envelope* mess
 // it is counted, but causes no further event.
 [[nodiscard]] bool tells_of_loss(const envelope* sealed) noexcept;
 
+/// While it exists, the tells that this thread drops count as lost by a termination, even if that
+/// has had enough time. For messages that had been accepted, and that nothing could wait for.
+class accepted_drop {
+ public:
+  explicit accepted_drop(bool applies) noexcept;
+  accepted_drop(const accepted_drop&) = delete;
+  accepted_drop& operator=(const accepted_drop&) = delete;
+  ~accepted_drop();
+
+ private:
+  bool outer_;
+};
+
 }  // namespace casty::detail

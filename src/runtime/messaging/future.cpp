@@ -9,6 +9,7 @@
 //
 // The thread that changes `called` to `done` calls the continuation. A reply that finds `expired`
 // or `left` is destroyed. In all other states the future takes the reply.
+#include <algorithm>
 #include <utility>
 
 #include "casty/runtime/ask.hpp"
@@ -95,11 +96,23 @@ waiting_platform platform_of(ask_state* block) {
   return found;
 }
 
-// Waits while the future is `blocked`. False if `until` came first.
+[[nodiscard]] bool has_system_ended(const ask_state* block) noexcept {
+  return system_of(*block->home) == nullptr;
+}
+
+// Waits while the future is `blocked`. False if `until` or the end of the system came first.
+//
+// A `reply_to` may have left the system, and the system keeps no list of the waiting threads,
+// because each ask would pay for it. So a real thread looks for the end from time to time.
 bool wait_until_replied(ask_state* block, const waiting_platform& platform, duration until) {
+  constexpr duration look_interval = duration::milliseconds(100);
+  duration next = platform.kept == nullptr ? until : std::min(until, platform.now + look_interval);
   while (state_of(block) == blocked) {
-    if (!platform.threads->wait(block->word, blocked, until)) {
-      return false;
+    if (!platform.threads->wait(block->word, blocked, next)) {
+      if (next == until || has_system_ended(block)) {
+        return false;
+      }
+      next = std::min(until, next + look_interval);
     }
   }
   return true;
@@ -292,8 +305,11 @@ errc wait_for_reply(ask_state* block) {
                                                            : future_error(block);
   }
   const duration until = duration::nanoseconds(block->timer.due);
-  if (!wait_until_replied(block, platform, until) && expire(block, blocked, errc::timeout)) {
-    return errc::timeout;
+  if (!wait_until_replied(block, platform, until)) {
+    const errc failure = has_system_ended(block) ? errc::system_terminated : errc::timeout;
+    if (expire(block, blocked, failure)) {
+      return failure;
+    }
   }
   return future_error(block);
 }
@@ -309,7 +325,7 @@ bool wait_for_reply_within(ask_state* block, duration wait_max) {
   if (platform.threads != nullptr) {
     (void)wait_until_replied(block, platform, is_over ? due : platform.now + wait_max);
   }
-  return !move(block, blocked, open) || is_over;
+  return !move(block, blocked, open) || is_over || has_system_ended(block);
 }
 
 void on_reply(ask_state* block, void* argument, void (*then)(ask_state*, errc) noexcept) {

@@ -98,6 +98,15 @@ inline permit_state reserve_for_tell(const actor_handle& to, bool is_urgent) noe
   return reserve(to, is_urgent, &permit_counter::tell_capacity);
 }
 
+[[nodiscard]] inline bool is_full(const actor_handle& actor, bool is_urgent) noexcept {
+  const std::uint32_t number = counter_number_of(actor.actor);
+  if (number == 0 || !has_counter(actor, number)) {
+    return false;
+  }
+  const permit_counter& counter = counter_at(number);
+  return count_in(is_urgent ? counter.urgent_state : counter.state) >= counter.capacity;
+}
+
 // Lets a `tell` to a mailbox with backpressure exceed the capacity that other sends obey.
 void set_tell_capacity(const actor_handle& actor, std::uint32_t count) noexcept;
 

@@ -1,14 +1,19 @@
 #include "casty/runtime/routers.hpp"
 
 #include <algorithm>
+#include <exception>
 #include <memory>
+#include <set>
+#include <tuple>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
 #include "casty/runtime/context.hpp"
 #include "core/mix_bits.hpp"
+#include "runtime/messaging/blocked_sends.hpp"
 #include "runtime/messaging/bounded_mailbox.hpp"
+#include "runtime/messaging/permit_counters.hpp"
 #include "runtime/messaging/urgent_messages.hpp"
 #include "runtime/routing/routers.hpp"
 #include "runtime/system/engine.hpp"
@@ -58,7 +63,16 @@ class router {
   // Messages that arrived before the first listing.
   [[nodiscard]] envelope_queue& held() noexcept { return held_; }
 
-  void pass_on(worker& worker, envelope* message);
+  // Suspends the router if the routees for the message are full.
+  [[nodiscard]] step pass_on(worker& worker, envelope* message);
+  // For a suspended router. False if it must wait again.
+  [[nodiscard]] bool try_again() noexcept;
+  [[nodiscard]] step conclude();
+  void end_wait() noexcept;
+  // The routee may have room now.
+  void forget_listener(const actor_key& full, bool is_urgent) {
+    listeners_.erase({full.actor, full.generation, is_urgent});
+  }
 
  private:
   enum class send_outcome : std::uint8_t { sent, full, gone };
@@ -71,8 +85,11 @@ class router {
   [[nodiscard]] const routee* routee_for_key(const worker& worker,
                                              std::uint64_t key) const noexcept;
   [[nodiscard]] send_outcome pass_to_one(worker& worker, envelope* message);
-  void pass_to_all(worker& worker, envelope* message, copy_function copy);
-  void drop(worker& worker, envelope* message, send_outcome outcome) noexcept;
+  [[nodiscard]] send_outcome pass_to_all(worker& worker, envelope* message, copy_function copy);
+  // False if the router keeps the message, and `full_` has the routees that could take it.
+  [[nodiscard]] bool try_to_pass(worker& worker, envelope* message);
+  void wait_for_room(worker& worker, bool is_urgent);
+  void drop(worker& worker, envelope* message) noexcept;
 
   cell* self_;
   routing_plan plan_;
@@ -80,11 +97,54 @@ class router {
   std::vector<routee> routees_;
   std::unordered_map<actor_key, std::size_t, actor_key_hash> positions_;  // after the first removal
   envelope_queue held_;                                                   // until the first listing
+  std::vector<actor_handle> full_;
+  std::vector<actor_handle> owed_;  // the routees that still need the current broadcast
+  std::set<std::tuple<const cell*, std::uint32_t, bool>> listeners_;  // for room in these routees
+  std::exception_ptr failure_;                                        // of `try_again`
   std::uint64_t random_ = 0;
   std::size_t turn_ = 0;
   bool listed_;
   bool has_warned_ = false;
 };
+
+// The content of the slot of an actor that is a router, and its task while it is suspended.
+struct router_holder {
+  router* held;
+};
+
+router& router_in(void* slot) noexcept {
+  return *closure_storage<router_holder>::stored_in(slot).held;
+}
+
+constexpr task_operations waiting_router{
+    .done =
+        [](const void* task) noexcept {
+          return static_cast<const router_holder*>(task)->held->try_again();
+        },
+    .conclude = [](cell* /*self*/, void* slot,
+                   void* /*task*/) { return router_in(slot).conclude(); },
+    .destroy = [](void* task) noexcept { static_cast<router_holder*>(task)->held->end_wait(); }};
+
+void wake_router(worker& worker, cell* actor) noexcept {
+  if ((actor->flags & waiting) != 0 && actor->rare->waiting.operations == &waiting_router) {
+    actor->flags |= resumable;
+    worker.schedule(actor);
+  }
+}
+
+struct room_notice : worker_call {
+  actor_key routee;
+  bool is_urgent;
+};
+
+void take_room_notice(worker& worker, cell* actor, worker_call& call) {
+  if ((actor->flags & ending) == 0 && actor->operations != nullptr &&
+      actor->operations->is_router) {
+    const auto& notice = static_cast<room_notice&>(call);
+    router_in(actor->slot).forget_listener(notice.routee, notice.is_urgent);
+    wake_router(worker, actor);
+  }
+}
 
 // The last routee takes the place of the removed one.
 void router::remove(const actor_handle& gone) {
@@ -191,59 +251,129 @@ router::send_outcome router::pass_to_one(worker& worker, envelope* message) {
   }
   if (plan_.kind == routing_kind::consistent_hash) {
     const routee* chosen = routee_for_key(worker, plan_.key(message));
-    return chosen == nullptr ? send_outcome::gone : offer(worker, message, chosen->to);
+    const send_outcome made =
+        chosen == nullptr ? send_outcome::gone : offer(worker, message, chosen->to);
+    if (made == send_outcome::full) {
+      full_.push_back(chosen->to);
+    }
+    return made;
   }
   const std::size_t first = first_choice(worker);
-  send_outcome worst = send_outcome::gone;
   for (std::size_t each = 0; each < routees_.size(); ++each) {
-    const send_outcome made = offer(worker, message, routees_[(first + each) % routees_.size()].to);
+    const actor_handle& to = routees_[(first + each) % routees_.size()].to;
+    const send_outcome made = offer(worker, message, to);
     if (made == send_outcome::sent) {
       return made;
     }
-    worst = made == send_outcome::full ? made : worst;
-  }
-  return worst;
-}
-
-void router::pass_to_all(worker& worker, envelope* message, copy_function copy) {
-  const routee* last = nullptr;  // gets the original
-  for (const routee& each : routees_) {
-    if (lives(worker, each.to)) {
-      if (last != nullptr) {
-        envelope* made = copy(message);
-        made->flags = message->flags & envelope::passes_bound;
-        const send_outcome offer_result = offer(worker, made, last->to);
-        if (offer_result != send_outcome::sent) {
-          drop(worker, made, offer_result);
-        }
-      }
-      last = &each;
+    if (made == send_outcome::full) {
+      full_.push_back(to);
     }
   }
-  const send_outcome offer_result =
-      last == nullptr ? send_outcome::gone : offer(worker, message, last->to);
-  if (offer_result != send_outcome::sent) {
-    drop(worker, message, offer_result);
-  }
+  return full_.empty() ? send_outcome::gone : send_outcome::full;
 }
 
-void router::pass_on(worker& worker, envelope* message) {
+// The last routee gets the original. The router needs room in all routees, and waits for one after
+// the other.
+router::send_outcome router::pass_to_all(worker& worker, envelope* message, copy_function copy) {
+  if (owed_.empty()) {
+    for (const routee& each : routees_) {
+      if (lives(worker, each.to)) {
+        owed_.push_back(each.to);
+      }
+    }
+  }
+  std::size_t kept = 0;
+  send_outcome made = send_outcome::gone;
+  for (std::size_t at = 0; at < owed_.size(); ++at) {
+    envelope* const offered = kept == 0 && at + 1 == owed_.size() ? message : copy(message);
+    offered->flags = message->flags & envelope::passes_bound;
+    made = offer(worker, offered, owed_[at]);
+    if (made == send_outcome::full) {
+      owed_[kept++] = owed_[at];
+    }
+    if (made != send_outcome::sent && offered != message) {
+      made == send_outcome::full ? discard(offered) : drop(worker, offered);
+    }
+  }
+  owed_.resize(kept);
+  if (kept != 0) {
+    full_.push_back(owed_.front());
+  }
+  return kept != 0 ? send_outcome::full : made;
+}
+
+bool router::try_to_pass(worker& worker, envelope* message) try {
+  full_.clear();
+  const copy_function copy = plan_.copies == nullptr ? nullptr : plan_.copies[message->tag];
+  const send_outcome made =
+      copy != nullptr ? pass_to_all(worker, message, copy) : pass_to_one(worker, message);
+  if (made == send_outcome::gone) {
+    drop(worker, message);
+  }
+  return made != send_outcome::full;
+} catch (...) {
+  owed_.clear();
+  throw;
+}
+
+// A suspended router takes no messages, so its own mailbox fills, and its senders wait.
+step router::pass_on(worker& worker, envelope* message) {
   if (!listed_) {
     held_.push(message);
-  } else if (plan_.copies != nullptr && plan_.copies[message->tag] != nullptr) {
-    pass_to_all(worker, message, plan_.copies[message->tag]);
-  } else if (const send_outcome offer_result = pass_to_one(worker, message);
-             offer_result != send_outcome::sent) {
-    drop(worker, message, offer_result);
+  } else if (!try_to_pass(worker, message)) {
+    ::new (suspend(self_, message, waiting_router)) router_holder{this};
+    set_tell_capacity(handle_of(self_), 0);
+    wait_for_room(worker, message->kind == envelope_kind::urgent);
+    return step::suspended;
   }
+  return step::forwarded;
+}
+
+void router::wait_for_room(worker& worker, bool is_urgent) {
+  worker.system.blocked_senders.begin(self_, {nullptr, full_, is_urgent});
+  for (const actor_handle& each : full_) {
+    if (listeners_.emplace(each.actor, each.generation, is_urgent).second) {
+      const auto notify = [self = handle_of(self_), routee = actor_key_of(each),
+                           is_urgent](void* /*null*/) {
+        post(make_system_message<room_notice>(system_message::call, self,
+                                              worker_call{&take_room_notice}, routee, is_urgent));
+      };
+      listen_for_room(each, is_urgent, self_, {nullptr, notify});
+    }
+  }
+  break_cycle(worker.system, self_);
+}
+
+bool router::try_again() noexcept try {
+  worker& worker = *worker::current();
+  worker.system.blocked_senders.end(self_, nullptr);
+  envelope* const message = self_->rare->waiting.message;
+  if (try_to_pass(worker, message)) {
+    return true;
+  }
+  wait_for_room(worker, message->kind == envelope_kind::urgent);
+  return false;
+} catch (...) {
+  failure_ = std::current_exception();
+  return true;
+}
+
+step router::conclude() {
+  if (failure_ != nullptr) {
+    std::rethrow_exception(std::exchange(failure_, nullptr));
+  }
+  return step::forwarded;
+}
+
+void router::end_wait() noexcept {
+  owed_.clear();
+  worker::current()->system.blocked_senders.end(self_, nullptr);
 }
 
 // The router has handled the message, but no routee has received it.
-void router::drop(worker& worker, envelope* message, send_outcome outcome) noexcept {
+void router::drop(worker& worker, envelope* message) noexcept {
   ++worker.arrived;
-  worker.to_dead_letters(message, outcome == send_outcome::full
-                                      ? dead_letter_reason::overflow
-                                      : dead_letter_reason::no_such_actor);
+  worker.to_dead_letters(message, dead_letter_reason::no_such_actor);
   if (group_.get() != nullptr && routees_.empty() && !has_warned_) {
     has_warned_ = true;
     worker.system.log.write(log_level::warning,
@@ -262,15 +392,6 @@ void router::show(const snapshot* shown) {
   }
   has_warned_ = has_warned_ && routees_.empty();
   listed_ = true;
-}
-
-// The content of the slot of an actor that is a router.
-struct router_holder {
-  router* held;
-};
-
-router& router_in(void* slot) noexcept {
-  return *closure_storage<router_holder>::stored_in(slot).held;
 }
 
 void put(behavior_base& inner, std::unique_ptr<router> made, const routing_plan& routing) {
@@ -310,6 +431,7 @@ void reroute(worker& worker, cell* actor, const shared<snapshot>& shown) {
   }
   router& router = router_in(actor->slot);
   router.show(shown.get());
+  wake_router(worker, actor);
   if (!router.held().empty()) {
     worker.arrived += router.held().size();
     return_urgent(actor, router.held());
@@ -389,8 +511,7 @@ std::vector<actor_handle> routees_of(cell* actor) {
 }
 
 step route(cell*, void* slot, envelope* message) {
-  router_in(slot).pass_on(*worker::current(), message);
-  return step::forwarded;
+  return router_in(slot).pass_on(*worker::current(), message);
 }
 
 step lose_routee(cell*, void* slot, envelope* message) {

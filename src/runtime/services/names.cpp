@@ -142,6 +142,10 @@ bool is_letter_digit_or(char letter, std::string_view signs) noexcept {
          (letter >= '0' && letter <= '9') || signs.find(letter) != std::string_view::npos;
 }
 
+bool is_plain_in_path(char letter) noexcept {
+  return is_letter_digit_or(letter, "-_.~:@+=,!*()'&;$");
+}
+
 }  // namespace
 
 bool is_system_name(std::string_view name) noexcept {
@@ -151,15 +155,29 @@ bool is_system_name(std::string_view name) noexcept {
 }
 
 void check_name(std::string_view name) {
-  const auto is_fine = [](char letter) { return is_letter_digit_or(letter, "-_.~:@+=,!*()'&;$"); };
   if (name.empty()) {
     return;
   }
-  if (name.size() > 127 || name.front() == '$' || !std::all_of(name.begin(), name.end(), is_fine)) {
+  if (name.size() > 127 || name.front() == '$' ||
+      !std::all_of(name.begin(), name.end(), is_plain_in_path)) {
     throw error(errc::bad_name, quoted_name(name) +
                                     " is not a valid name; use at most 127 ASCII letters, digits "
                                     "and -_.~:@+=,!*()'&;$, and do not begin with $");
   }
+}
+
+std::string name_in_path(std::string_view name) {
+  constexpr std::string_view digits = "0123456789ABCDEF";
+  std::string text;
+  for (const char letter : name) {
+    if (is_plain_in_path(letter) && (letter != '$' || !text.empty())) {
+      text += letter;
+    } else {
+      const auto byte = static_cast<unsigned char>(letter);
+      text += {'%', digits[byte >> 4U], digits[byte & 15U]};
+    }
+  }
+  return text;
 }
 
 name_table::~name_table() {

@@ -57,6 +57,9 @@ void set_failure(path_text* path, std::exception_ptr failure) noexcept;
 
 /// @throws  `casty::error` with bad_name. An empty name is valid, and means no name.
 void check_name(std::string_view name);
+// The name of one of the program's actors may be any text. Its path has each byte that `check_name`
+// would refuse as in a URL, such as "%20".
+[[nodiscard]] std::string name_in_path(std::string_view name);
 /// True for 1 to 127 letters, digits, '-', '_' and '.'.
 [[nodiscard]] bool is_system_name(std::string_view name) noexcept;
 

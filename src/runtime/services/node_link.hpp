@@ -6,6 +6,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <memory>
 
 #include "casty/core/detail/envelope.hpp"
 #include "casty/core/duration.hpp"
@@ -15,6 +16,8 @@ namespace casty {
 class clustered_actor_system;
 
 namespace detail {
+
+struct shard_pass;
 
 /// It outlives the actors of its system.
 class node_link {
@@ -35,6 +38,11 @@ class node_link {
   /// Waits for the jobs that the node has reserved, and takes no others. False if the node has no
   /// distributed data. Otherwise its handlers must finish while it is a member.
   std::function<bool(duration timeout)> finish_jobs;
+  /// Whether the node is a member that uses shards. Empty for a client, whose `leave_cluster` waits
+  /// for its tells.
+  std::function<bool()> has_shards;
+  /// Gives the pass to all shards.
+  std::function<void(std::shared_ptr<shard_pass> pass)> pass_shards;
   /// Ends the membership of the node while its actors still run. Empty if it has no cluster.
   std::function<void()> leave_cluster;
   /// Set by `leave_cluster`: data in memory ends with this node, although other nodes stay.

@@ -21,6 +21,8 @@
 #include "runtime/services/node_calls.hpp"
 #include "runtime/services/node_link.hpp"
 #include "runtime/services/place_pool.hpp"
+#include "runtime/services/send_cycles.hpp"
+#include "runtime/services/termination_state.hpp"
 #include "runtime/state/inbox.hpp"
 
 namespace casty::detail {
@@ -88,14 +90,15 @@ struct system_services {
   std::atomic<std::int64_t> wall_offset_ns{duration::max().count()};
   std::atomic<bool> is_terminating{false};
   std::atomic<bool> has_run_hooks{false};  // the first phase of the termination has ended
-  std::atomic<bool> terminated{false};  // no actor can be spawned any more
-  // A warning was logged that the configuration cannot supervise some actors.
+  std::atomic<bool> terminated{false};     // no actor can be spawned any more
   // Further asks of threads to entities fail: see `client_options::requests_max`.
   std::uint64_t open_requests_max = UINT64_MAX;
   left_out_lines left_out;
   // One stored message at a time runs although it may have crashed a process.
   place_pool suspect_turns{1, 1};
   node_calls calls{platform};
+  termination_state termination;
+  send_cycles blocked_senders;
   // The system ends like a killed process: the stop hooks of its actors do not run.
   bool is_killed = false;
   // In a deterministic run: a hash over all handled messages in their order.

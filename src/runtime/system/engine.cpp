@@ -1,6 +1,8 @@
 #include "runtime/system/engine.hpp"
 
 #include <algorithm>
+#include <chrono>
+#include <thread>
 #include <utility>
 
 #include "casty/config/settings.hpp"
@@ -10,6 +12,8 @@
 #include "runtime/services/default_platform.hpp"
 #include "runtime/services/futex_word.hpp"
 #include "runtime/services/printable_text.hpp"
+#include "runtime/system/accepted_work.hpp"
+#include "runtime/system/ordered_stop.hpp"
 #include "runtime/system/sanitizer_check.hpp"
 #include "runtime/system/signal_wait.hpp"
 
@@ -28,6 +32,20 @@ constexpr duration loop_check_interval = duration::milliseconds(50);
     loop_thread::serve_briefly();
   }
   return std::unique_lock(mutex);
+}
+
+[[nodiscard]] duration eighths_of(duration whole, std::int64_t count) noexcept {
+  return duration::nanoseconds(whole.count() / 8 * count);
+}
+
+[[nodiscard]] std::int64_t messages_in_shards(system_services& system) {
+  std::int64_t sum = 0;
+  for (const std::weak_ptr<entity_meter>& each : system.measures.entity_types.get()) {
+    if (const auto meter = each.lock()) {
+      sum += meter->waiting;
+    }
+  }
+  return sum;
 }
 
 }  // namespace
@@ -108,11 +126,20 @@ bool engine::rest_within(duration timeout, duration sleep_limit) {
 void engine::finish_handlers(duration timeout) {
   constexpr duration unnamed_max = duration::seconds(1);
   const duration until = now() + timeout;
-  if (rest_within(std::min(timeout, unnamed_max), until) || now() >= until) {
-    return;
+  bool is_quiet = rest_within(std::min(timeout, unnamed_max), until);
+  if (!is_quiet && now() < until) {
+    log_busy_once();
+    is_quiet = rest_within(until - now(), until);
   }
-  log_busy();
-  (void)rest_within(until - now(), until);
+  if (!is_quiet) {
+    termination.is_cut_short = true;
+  }
+}
+
+void engine::log_busy_once() {
+  if (!std::exchange(has_logged_busy_, true)) {
+    log_busy();
+  }
 }
 
 // A worker that runs a long handler logs its suspended handlers afterwards.
@@ -189,6 +216,36 @@ duration engine::finish_calls_and_jobs(duration timeout) {
   return std::min(now() - since, timeout);
 }
 
+// Actors that are younger than the shards may send to entities when they stop, so they stop while
+// the node is a member. The entities may need the older ones until they have moved.
+duration engine::finish_before_leave(duration deadline) {
+  const duration since = now();
+  const duration of_calls = finish_calls_and_jobs(eighths_of(deadline, 4));
+  const node_link* const link = node.load(std::memory_order_acquire);
+  const bool is_client = link != nullptr && !link->has_shards;
+  const duration until = since + eighths_of(deadline, 6);
+  const duration until_for_stops = since + eighths_of(deadline, 7);
+  if (is_client) {
+    (void)stop_in_order(*this, 0, until_for_stops);
+  } else if (link != nullptr && link->has_shards()) {
+    finish_accepted_work(*this, since + eighths_of(deadline, 4), until);
+    if (stop_in_order(*this, termination.youngest_host, until_for_stops)) {
+      finish_accepted_work(*this, now(), until_for_stops);
+    }
+  } else {
+    return deadline - of_calls;
+  }
+  return std::max(deadline - (now() - since), eighths_of(deadline, 1));
+}
+
+// The shards keep what these actors send to entities, and nobody will take it.
+void engine::stop_after_leave(duration until) {
+  const std::int64_t kept_before = messages_in_shards(*this);
+  if (stop_in_order(*this, 0, until) && messages_in_shards(*this) > kept_before) {
+    termination.is_cut_short = true;
+  }
+}
+
 bool engine::terminate(duration deadline) {
   if (worker::is_worker_thread()) {
     throw error(errc::would_block, "a system cannot be terminated by one of its actors");
@@ -199,21 +256,34 @@ bool engine::terminate(duration deadline) {
   // A second caller waits for the first one.
   const std::unique_lock once = lock_while_serving(terminate_mutex_);
   if (is_terminating.exchange(true, std::memory_order_acq_rel)) {
-    return !has_left_threads_.load(std::memory_order_acquire);
+    return has_ended() && !has_lost_messages_;
   }
   interrupt_signal_waits();
   if (!is_killed) {
     hooks->run(*this, drain_timeout);
   }
-  node_link* const link = node.load(std::memory_order_acquire);
-  const duration half = duration::nanoseconds(deadline.count() / 2);
-  const duration left = is_killed ? deadline : deadline - finish_calls_and_jobs(half);
+  const duration left = is_killed ? deadline : finish_before_leave(deadline);
   has_run_hooks.store(true, std::memory_order_seq_cst);
-  if (link != nullptr && link->leave_cluster) {
+  if (node_link* const link = node.load(std::memory_order_acquire);
+      link != nullptr && link->leave_cluster) {
     link->leave_cluster();
   }
-  const duration until = now() + left;
-  finish_handlers(duration::nanoseconds(left.count() / 2));
+  const duration since = now();
+  finish_handlers(eighths_of(left, 4));
+  stop_after_leave(since + eighths_of(left, 7));
+  has_left_threads_ = !end_workers(since + left, deadline);
+  const std::uint64_t lost = termination.lost_messages;
+  has_lost_messages_ = lost != 0 && !is_killed;
+  if (has_lost_messages_) {
+    log.write(log_level::warning,
+              "the system has terminated before it has handled all messages; "
+              "shutdown_deadline_seconds sets its time",
+              {{"lost_messages", lost}});
+  }
+  return has_ended() && !has_lost_messages_;
+}
+
+bool engine::end_workers(duration until, duration deadline) {
   {
     const std::lock_guard lock(dedicated_mutex);
     terminated.store(true, std::memory_order_release);
@@ -221,7 +291,7 @@ bool engine::terminate(duration deadline) {
   const std::vector<worker*> current = all_workers();
   const bool in_time = platform.scheduler->stop(terminate_workers(until));
   const bool have_locals_stopped = locals->detach();
-  if (link != nullptr) {
+  if (node_link* const link = node.load(std::memory_order_acquire)) {
     link->system_terminated();
   }
   if (!is_killed) {
@@ -233,7 +303,6 @@ bool engine::terminate(duration deadline) {
     log_unstopped(current, deadline);
   }
   if (!in_time || !have_locals_stopped) {
-    has_left_threads_.store(true, std::memory_order_release);
     return false;
   }
   for (worker* each : current) {
@@ -244,6 +313,28 @@ bool engine::terminate(duration deadline) {
   }
   events.clear();
   return true;
+}
+
+// The end of a handler may let a parent on another worker run its hooks, so one look is not enough.
+// Performers do not count: their calls are stored, and a hung one must not keep the process alive.
+void engine::outlast_handlers(const worker* caller) {
+  const auto is_working = [&](const worker* each) {
+    return each != caller && each->use != worker_use::local && performer_on(*each).empty() &&
+           (load(each->running) != nullptr ||
+            load(each->stats.busy_since) != worker_stats::resting);
+  };
+  constexpr unsigned idle_looks_min = 3;
+  bool has_logged = false;
+  for (unsigned idle_looks = 0; owned_platform != nullptr && idle_looks < idle_looks_min;) {
+    idle_looks = std::ranges::any_of(all_workers(), is_working) ? 0 : idle_looks + 1;
+    if (idle_looks == 0 && !std::exchange(has_logged, true)) {
+      log.write(log_level::error,
+                "the destructor of the system waits for a handler, which may still use the objects "
+                "of the program",
+                {});
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  }
 }
 
 }  // namespace casty::detail

@@ -35,6 +35,20 @@ struct engine final : worker_pool {
   bool terminate(duration deadline);
   bool run_until_signal();
   void request_termination();
+  /// After `terminate`: false if a thread still uses this object.
+  [[nodiscard]] bool has_ended() const noexcept { return !has_left_threads_; }
+  /// After `terminate`: waits for the handlers that have missed its deadline.
+  ///
+  /// @param caller  Its handler is not waited for. May be null.
+  void outlast_handlers(const worker* caller);
+
+  // For the steps of a termination.
+
+  /// Messages for handlers that sleep beyond `sleep_limit` do not count.
+  bool rest_within(duration timeout, duration sleep_limit);
+  /// The label of the performer that blocks this thread of its own, or an empty text.
+  [[nodiscard]] std::string performer_on(const worker& thread);
+  void log_busy_once();
 
   duration shutdown_deadline;
   duration drain_timeout;
@@ -45,13 +59,13 @@ struct engine final : worker_pool {
   source_counts readers;
 
  private:
-  // Messages for handlers that sleep beyond `sleep_limit` do not count.
-  bool rest_within(duration timeout, duration sleep_limit);
   void finish_handlers(duration timeout);
+  // Returns the time for the steps that follow the leave.
+  [[nodiscard]] duration finish_before_leave(duration deadline);
+  void stop_after_leave(duration until);
+  [[nodiscard]] bool end_workers(duration until, duration deadline);
   // Returns the time that it has used of `timeout`.
   [[nodiscard]] duration finish_calls_and_jobs(duration timeout);
-  // The label of the performer that blocks this thread of its own, or an empty text.
-  [[nodiscard]] std::string performer_on(const worker& thread);
   // Logs the performers, if no other thread has missed the deadline.
   [[nodiscard]] bool leaves_only_performers(const std::vector<worker*>& all_workers);
   void log_busy();
@@ -64,6 +78,8 @@ struct engine final : worker_pool {
   std::atomic<bool> is_termination_requested_{false};
   std::atomic<bool> has_left_threads_{false};  // a thread still runs an actor, and uses this object
   std::atomic<bool> has_left_only_performers_{false};
+  std::atomic<bool> has_lost_messages_{false};
+  bool has_logged_busy_ = false;
 };
 
 /// Every system is an engine.

@@ -167,7 +167,8 @@ bool engine::run_until_signal() {
       std::erase(signal_waits_, &wait);
     }
     // The call of a hung performer is stored, so the stop has lost nothing.
-    has_terminated = terminate(shutdown_deadline) || has_left_only_performers_;
+    has_terminated =
+        terminate(shutdown_deadline) || (has_left_only_performers_ && !has_lost_messages_);
   }
   let_signals_end_first_process();
   return has_terminated && (link == nullptr || !link->has_lost_copies);

@@ -47,10 +47,11 @@ struct spawn_request {
   own_home home = own_home::any;      // only of a child
 };
 
-// Each worker takes numbers in ranges, so that workers do not compete for the shared counter.
-[[nodiscard]] std::uint64_t next_number(system_services& system) noexcept {
+// Each worker takes numbers in ranges, so that workers do not compete for the shared counter. But
+// the numbers of siblings must show their age, and any thread can spawn a top-level actor.
+[[nodiscard]] std::uint64_t next_number(system_services& system, const cell* parent) noexcept {
   worker* worker = worker::current();
-  if (worker == nullptr || &worker->system != &system) {
+  if (parent == nullptr || worker == nullptr || &worker->system != &system) {
     return system.next_number.fetch_add(1, std::memory_order_relaxed);
   }
   return worker->take_number();
@@ -58,7 +59,6 @@ struct spawn_request {
 
 cell* make_cell(system_services& system, worker_inbox* home, const spawn_request& request) {
   const auto& [parent, first, name, options, remote_path, exempt_messages, is_own, place] = request;
-  check_name(name);
   if (first.operations() == nullptr && first.as_outcome() != outcome::stopped) {
     throw error(errc::bad_behavior,
                 "the first behavior of an actor cannot be same, unhandled or restart");
@@ -70,7 +70,7 @@ cell* make_cell(system_services& system, worker_inbox* home, const spawn_request
   }
   __atomic_store_n(&actor->owner, home, __ATOMIC_RELEASE);
   __atomic_store_n(&actor->parent, parent, __ATOMIC_RELEASE);
-  give_number(actor, next_number(system));
+  give_number(actor, next_number(system, parent));
   if (options.mailbox.capacity != 0 && options.mailbox.capacity != mailbox::as_configured) {
     bind_mailbox(actor, options.mailbox, exempt_messages, is_own || exempt_messages != 0);
   }
@@ -80,7 +80,7 @@ cell* make_cell(system_services& system, worker_inbox* home, const spawn_request
   }
   if (!name.empty()) {
     path_step* above = parent == nullptr ? user_step() : worker::current()->kept_step(parent);
-    actor->rare->path = system.names.take(above, name, number_of(actor));
+    actor->rare->path = system.names.take(above, name_in_path(name), number_of(actor));
   } else if (!remote_path.empty()) {
     rare_data_of(actor).path = system.names.take_remote(remote_path, number_of(actor));
   }
@@ -118,7 +118,14 @@ namespace {
   if (requested.on.number() != 0 && requested.dispatcher != dispatcher::as_configured) {
     throw error(errc::bad_argument, "spawn_options has both 'on' and 'dispatcher'; set only one");
   }
-  return system.config.get() == nullptr ? requested : configure(system, first, name, requested);
+  spawn_options settled =
+      system.config.get() == nullptr ? requested : configure(system, first, name, requested);
+  if (settled.mailbox.capacity == mailbox::as_configured) {
+    if (const mailbox of_router = mailbox_of_router(first); of_router.capacity != 0) {
+      settled.mailbox = of_router;
+    }
+  }
+  return settled;
 }
 
 // Makes an actor, and tells another worker to adopt it.
@@ -215,9 +222,9 @@ mailbox counting(const mailbox& requested) {
   if (requested.capacity == 0 || requested.capacity == mailbox::as_configured) {
     return {.capacity = counts_handled | unbounded, .overflow = overflow::backpressure};
   }
+  const bool drops_oldest = requested.overflow == overflow::drop_oldest;
   return {.capacity = counts_handled | (requested.capacity + 1),  // and the message that is handled
-          .overflow = requested.overflow == overflow::drop_new ? overflow::backpressure
-                                                               : requested.overflow};
+          .overflow = drops_oldest ? overflow::drop_oldest : overflow::backpressure};
 }
 
 actor_handle spawn_on(system_services& system, worker& home, const spawn_request& request) {
@@ -341,6 +348,10 @@ actor_handle worker::spawn_routee(cell* parent, behavior_base&& first, const spa
   worker_pool& pool = pool_of(system);
   worker& home = *pool.workers[(number + position) % pool.workers.size()];
   spawn_options settled = settled_options(system, first, {}, options);
+  // Otherwise the limit of the pool would only move its queue into the routees.
+  if (settled.mailbox.capacity == mailbox::as_configured && (parent->flags & bounded) != 0) {
+    settled.mailbox = {parent->rare->bound->capacity, overflow::backpressure};
+  }
   if (is_counted) {
     settled.mailbox = counting(settled.mailbox);
   }
@@ -392,6 +403,7 @@ actor_handle spawn_own(system_services* system, behavior_base&& first, std::stri
   if (system->terminated.load(std::memory_order_acquire)) {
     throw error(errc::system_terminated, "a terminated system cannot spawn actors");
   }
+  check_name(name);
   const spawn_options settled{options.mailbox, options.dispatcher};
   worker_pool& pool = pool_of(*system);
   if (options.dispatcher == dispatcher::blocking) {
@@ -412,6 +424,7 @@ actor_handle spawn_own(system_services* system, behavior_base&& first, std::stri
 
 actor_handle spawn_own_child(cell* parent, behavior_base&& first, std::string_view name,
                              const own_options& options) {
+  check_name(name);
   worker& current = *worker::current();
   const spawn_options settled{options.mailbox, options.dispatcher};
   spawn_request request{parent, first, name, settled, {}, options.exempt_messages};

@@ -5,6 +5,8 @@
 
 #include "casty/config/settings.hpp"
 #include "casty/core/detail/interceptor.hpp"
+#include "casty/runtime/routers.hpp"
+#include "runtime/messaging/bounded_mailbox.hpp"
 #include "runtime/system/engine.hpp"
 
 namespace casty::detail {
@@ -51,15 +53,43 @@ system_setup settings_of(const system_options& requested) {
   return made;
 }
 
+// The routees of a group are not known yet, and may have no limit. So a group limits tells only
+// after it has had to wait.
+mailbox mailbox_of_router(const behavior_base& first) noexcept {
+  constexpr std::uint32_t group_capacity = 1024;
+  const behavior_base* each = &first;
+  while (const interceptor_operations* layer = each == nullptr ? nullptr : interceptor_of(*each)) {
+    if (each->operations() == &group_plan::operations) {
+      return {.capacity = group_capacity, .overflow = limits_only_sends};
+    }
+    if (each->operations() == &pool_plan::operations) {
+      const auto& plan = closure_storage<pool_plan>::stored_in(const_cast<void*>(each->slot()));
+      const mailbox& of_routee = plan.routees.mailbox;
+      const bool may_wait = of_routee.overflow == overflow::backpressure ||
+                            of_routee.overflow == overflow::throw_error ||
+                            plan.routing.kind == routing_kind::least_loaded;
+      const std::uint64_t capacity = std::uint64_t{of_routee.capacity} * plan.size;
+      return may_wait && capacity < unbounded
+                 ? mailbox{static_cast<std::uint32_t>(capacity), overflow::backpressure}
+                 : mailbox{};
+    }
+    each = layer->inner == nullptr ? nullptr : layer->inner(each->slot());
+  }
+  return {};
+}
+
 spawn_options configure(system_services& system, behavior_base& first, std::string_view name,
                         const spawn_options& requested) {
   const actor_settings configured = settings_for(*system.config.get(), name);
   spawn_options made = requested;
-  if (made.mailbox.capacity == mailbox::as_configured) {
-    made.mailbox = mailbox_of(configured).value_or(mailbox{});
-  } else if (made.mailbox.capacity == 0 && made.mailbox.overflow != mailbox().overflow) {
-    // A policy has no effect without a capacity, so the code does not mean to remove that.
-    made.mailbox.capacity = configured.mailbox.capacity.value_or(0);
+  // A policy has no effect without a capacity, so code with a policy does not mean to remove that.
+  const bool has_policy = made.mailbox.overflow != overflow::as_configured;
+  if (made.mailbox.capacity == mailbox::as_configured ||
+      (made.mailbox.capacity == 0 && has_policy)) {
+    made.mailbox.capacity = configured.mailbox.capacity.value_or(made.mailbox.capacity);
+  }
+  if (!has_policy) {
+    made.mailbox.overflow = configured.mailbox.overflow.value_or(overflow::as_configured);
   }
   if (made.dispatcher == dispatcher::as_configured) {
     made.dispatcher = configured.dispatcher.value_or(dispatcher::shared);

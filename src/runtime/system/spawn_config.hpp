@@ -28,4 +28,8 @@ struct system_setup {
 [[nodiscard]] spawn_options configure(system_services& system, behavior_base& first,
                                       std::string_view name, const spawn_options& requested);
 
+/// The mailbox of a router for which neither the code nor the configuration has one. A router waits
+/// for full routees, so its own queue needs a bound, too. No limit if `first` is not a router.
+[[nodiscard]] mailbox mailbox_of_router(const behavior_base& first) noexcept;
+
 }  // namespace casty::detail

@@ -8,6 +8,8 @@
 
 namespace casty {
 
+const char detail::CASTY_STANDARD_LAYOUT = 0;
+
 detail::system_services* detail::services_of(actor_system& system) noexcept {
   return system.services_;
 }
@@ -29,11 +31,14 @@ actor_system::actor_system(const system_options& options, const platform& platfo
 
 actor_system::~actor_system() {
   // An actor of another system may own this system, and destroy it in its turn.
+  const detail::worker* const caller = detail::worker::current();
   const detail::non_worker_scope scope;
   detail::engine& engine = engine_of(*services_);
-  // A thread that still runs a handler uses the engine, so a leak is better than freed memory.
-  if (engine.terminate(engine.shutdown_deadline)) {
+  (void)engine.terminate(engine.shutdown_deadline);
+  if (engine.has_ended()) {
     delete &engine;
+  } else {  // a thread may still use the engine, so a leak is better than freed memory
+    engine.outlast_handlers(caller);
   }
 }
 

@@ -93,4 +93,19 @@ TEST_CASE("runtime/services/names: a path of a million steps can be written and 
   CHECK(path.name() == "$1000000");
 }
 
+TEST_CASE("runtime/services/names: the name of an actor is any text, which its path escapes") {
+  struct Go {};
+  casty::actor_system system;
+  const auto path_of = [&system](std::string_view name) {
+    const auto actor = system.spawn(casty::behaviors::receive<Go>([](Go) {}), name);
+    return std::string(casty::any_ref(actor).path().view());
+  };
+
+  CHECK(path_of("Jos\xC3\xA9") == "/user/Jos%C3%A9");
+  CHECK(path_of("Jos%C3%A9") == "/user/Jos%25C3%25A9");
+  CHECK(path_of("[::1]:80") == "/user/%5B::1%5D:80");
+  CHECK(path_of("$1/a\nb$") == "/user/%241%2Fa%0Ab$");
+  CHECK(path_of(std::string(5000, 'x')).size() == 5006);
+}
+
 }  // namespace

@@ -20,6 +20,8 @@ struct node_services;
 
 namespace detail {
 
+struct shard_pass;
+
 struct system_services;
 
 /// The owner of a shard, as the cluster has agreed.
@@ -57,6 +59,10 @@ class shard_observer {
   virtual void obstacle_changed(const std::string& /*obstacle*/) {}
   /// The node begins to leave, so its messages must not wait for its open asks.
   virtual void node_terminates() {}
+  /// The node finishes its work before it leaves: see `shard_pass`.
+  ///
+  /// @param has_successor  Another member can take the shards.
+  virtual void finish(const std::shared_ptr<shard_pass>& /*pass*/, bool /*has_successor*/) {}
   /// Keeps copies of `hold` until the earlier messages of this node have reached their owners.
   virtual void flush(const std::shared_ptr<void>& /*hold*/) {}
 };

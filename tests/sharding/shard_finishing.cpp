@@ -1,0 +1,161 @@
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include <doctest/doctest.h>
+
+#include "casty/cluster.hpp"
+#include "casty/persistence.hpp"
+#include "casty/simulation.hpp"
+
+namespace {
+
+using namespace std::chrono_literals;
+namespace behaviors = casty::behaviors;
+namespace simulation = casty::simulation;
+
+/// Adds one, and then passes to so many further meters.
+struct Tick {
+  int hops;
+};
+struct Transfer {};
+struct Credit {
+  casty::reply_to<casty::done> reply_to;
+};
+struct Read {
+  casty::reply_to<std::int64_t> reply_to;
+};
+struct Meter : casty::protocol<Tick, Transfer, Credit, Read> {};
+struct Ticked {};
+constexpr casty::entity_type<Meter> meters("meters");
+constexpr int meter_count = 10;
+
+struct World {
+  bool is_closed = false;                              // the handler of `Credit` returns an error
+  std::map<unsigned, casty::sharded_ref<Meter>> refs;  // by node
+
+  void tell(unsigned node, int number, Tick message) const {
+    refs.at(node)[std::to_string(number % meter_count)].tell(message);
+  }
+};
+
+[[nodiscard]] auto meter_at(int number) { return meters[std::to_string(number % meter_count)]; }
+
+void host_meters(simulation::node& node, World& world) {
+  using context = casty::entity_context<Meter, Ticked>;
+  casty::clustered_actor_system& system = node.system();
+  const auto hosted = system.host(
+      meters,
+      behaviors::entity(
+          std::int64_t{0}, casty::on_event<Ticked>([](std::int64_t& sum, Ticked /*e*/) { ++sum; }),
+          casty::on_command<Meter>(
+              [&world, own = node.number()](context& ctx, Tick m) {
+                ctx.persist(Ticked{});
+                if (m.hops > 0) {
+                  world.tell(own, m.hops, Tick{m.hops - 1});
+                }
+              },
+              [](context& ctx, Transfer /*m*/) { ctx.outbox().tell<Credit>(meter_at(1)); },
+              [&world](context& ctx, const Credit& /*m*/) -> casty::result<casty::done> {
+                if (world.is_closed) {
+                  return casty::error(casty::errc::unavailable, "the books are closed");
+                }
+                ctx.persist(Ticked{});
+                return casty::done{};
+              },
+              [](std::int64_t sum, const Read& /*m*/) { return sum; })),
+      {.num_shards = 6});
+  world.refs.insert_or_assign(node.number(), hosted);
+  system.started();
+}
+
+[[nodiscard]] std::int64_t total_at(simulation::node& node) {
+  std::int64_t sum = 0;
+  for (int number = 0; number < meter_count; ++number) {
+    sum += node.system().ask<Read>(meter_at(number)).within(1min).get();
+  }
+  return sum;
+}
+
+// From the first node.
+void tick(const World& world, int count, int hops = 0) {
+  for (int number = 0; number < count; ++number) {
+    world.tell(0, number, Tick{hops});
+  }
+}
+
+template <class Scenario>
+void explore(unsigned nodes, const Scenario& scenario) {
+  const simulation::options options{
+      .nodes = nodes, .node = {.log = casty::log_level::off, .storage = "sqlite:events"}};
+  CHECK(simulation::explore<World>(4, options, host_meters, scenario).runs > 0);
+}
+
+// Returns the total after a restart.
+[[nodiscard]] std::int64_t restart(simulation::node& node) {
+  CHECK(node.system().terminate());
+  node.stop();
+  node.start();
+  return total_at(node);
+}
+
+TEST_CASE("sharding/shard_finishing: a single node stores its tells, and those that they cause") {
+  explore(1, [](simulation::cluster& nodes, World& world) {
+    tick(world, 100);
+    CHECK(restart(nodes[0]) == 100);
+
+    tick(world, 2000);
+    tick(world, 5, 19);
+    CHECK(restart(nodes[0]) == 2200);
+  });
+}
+
+TEST_CASE("sharding/shard_finishing: actors send to entities while they finish and stop") {
+  const auto scenario = [](simulation::cluster& nodes, World& world) {
+    casty::clustered_actor_system& system = nodes[0].system();
+    const auto relay = system.spawn(behaviors::state<Tick>([&](casty::actor_context<Tick>& ctx) {
+      ctx.on_exit([&] { tick(world, 30); });
+      return behaviors::receive<Tick>(
+          [&world](casty::actor_context<Tick>& own, Tick m) -> casty::task<void> {
+            co_await own.sleep(100ms);
+            world.tell(0, m.hops, Tick{0});
+          });
+    }));
+    for (int number = 0; number < 20; ++number) {
+      relay.tell<Tick>(number);
+    }
+
+    CHECK(restart(nodes[0]) == 50);
+  };
+  explore(1, scenario);
+  explore(3, scenario);
+}
+
+TEST_CASE("sharding/shard_finishing: tells that no owner can take are counted") {
+  explore(3, [](simulation::cluster& nodes, World& world) {
+    REQUIRE(total_at(nodes[0]) == 0);
+    nodes[1].kill();
+    nodes[2].kill();
+    nodes.run_for(10s);
+    tick(world, 100);
+
+    CHECK_FALSE(nodes[0].system().terminate());
+  });
+}
+
+TEST_CASE("persistence/entity: a delivery whose handler returns an error is retried") {
+  explore(1, [](simulation::cluster& nodes, World& world) {
+    world.is_closed = true;
+    world.refs.at(0)["0"].tell(Transfer{});
+    nodes.run_for(10s);
+    CHECK(total_at(nodes[0]) == 0);
+
+    world.is_closed = false;
+    nodes.run_for(10min);
+
+    CHECK(total_at(nodes[0]) == 1);
+  });
+}
+
+}  // namespace
