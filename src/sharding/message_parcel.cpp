@@ -11,6 +11,7 @@
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
+#include "sharding/parcel_queue.hpp"
 #include "sharding/request_identity.hpp"
 
 namespace casty::detail {
@@ -89,7 +90,11 @@ void message_parcel::send(const actor_handle& peer) {
 }
 
 void message_parcel::drop(const actor_handle& shard, dead_letter_reason reason) try {
-  drop_unsent(seal_for(shard, 0), reason);
+  envelope* const sealed = seal_for(shard, 0);
+  if (!sharding::is_tell(header)) {
+    sealed->flags |= envelope::of_ask;
+  }
+  drop_unsent(sealed, reason);
 } catch (...) {
   report_failed_move();
 }

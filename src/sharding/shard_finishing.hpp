@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 
 #include "runtime/services/termination_state.hpp"
@@ -20,8 +19,8 @@ class shard_finishing {
  public:
   explicit shard_finishing(shard_runner& runner) noexcept : runner_(&runner) {}
 
-  /// @param has_successor  A hand-off can wait for the entities. So they are left to it if other
-  ///                       nodes keep them busy.
+  /// @param has_successor  The pass leaves the entities, and the tells that wait for them, to the
+  ///                       hand-off, which passes much of that work to the next owner.
   void begin(std::shared_ptr<detail::shard_pass> pass, bool has_successor);
 
  private:
@@ -29,8 +28,7 @@ class shard_finishing {
 
   void review();
   void end_pass(bool has_more_work);
-  /// Calls `then` in the shard actor, with whether an entity has got further messages.
-  void await_entities(std::function<void(bool has_more_work)> then) const;
+  void await_entities();
 
   shard_runner* runner_;
   std::shared_ptr<detail::shard_pass> pass_;  // null between two passes

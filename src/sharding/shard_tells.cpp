@@ -1,6 +1,5 @@
 // The tells of this node when their owner is removed, and when the node terminates.
 #include <algorithm>
-#include <array>
 #include <atomic>
 #include <memory>
 #include <utility>
@@ -9,8 +8,8 @@
 
 namespace casty::sharding {
 
-void shard::begin_finishing(entity_wait behind_entities) {
-  behind_entities_ = std::move(behind_entities);
+void shard::begin_finishing() noexcept {
+  is_finishing_ = true;
   last_direct_ = {};
 }
 
@@ -23,12 +22,13 @@ void shard::note_traffic(const parcel_ptr& parcel) noexcept {
   }
 }
 
-bool shard::has_waiting_tells() const noexcept {
-  const auto has_tells = [](const parcel_queue* queue) {
-    return std::ranges::any_of(*queue, is_tell_of_program);
-  };
-  return std::ranges::any_of(std::array{&held_, &kept_, &early_}, has_tells) ||
-         entities_.has_waiting_tells();
+bool shard::has_unsent_tells() const noexcept {
+  return std::ranges::any_of(held_, is_tell_of_program);
+}
+
+bool shard::has_undelivered_tells() const noexcept {
+  return std::ranges::any_of(kept_, is_tell_of_program) ||
+         std::ranges::any_of(early_, is_tell_of_program) || entities_.has_waiting_tells();
 }
 
 void shard::flush_tells() {
@@ -58,7 +58,7 @@ void shard::flush_timed_out() {
       *flush_hold_ = true;
     }
   }
-  if (behind_entities_ && flushing_ != 0 && sent_tells_ != 0) {  // the next pass repeats it
+  if (is_finishing_ && flushing_ != 0 && sent_tells_ != 0) {  // the next pass repeats it
     has_sent_ = true;
     traffic_.has_own_tells = true;
   }

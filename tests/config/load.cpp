@@ -159,7 +159,7 @@ TEST_CASE("config/load: the reference has every key, each with its default") {
   CHECK_FALSE(made.defaults.replication.replicas.has_value());
   CHECK_FALSE(made.defaults.sharding.num_shards.has_value());
   CHECK(made.defaults.dispatcher == casty::dispatcher::shared);
-  CHECK(casty::mailbox_of(made.defaults) == casty::mailbox{});
+  CHECK(casty::mailbox_of(made.defaults) == casty::mailbox{.overflow = casty::overflow::drop_new});
   const auto strategy = casty::strategy_of(made.defaults);
   REQUIRE(strategy);
   const casty::one_for_one_strategy usual;

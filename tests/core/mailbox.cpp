@@ -8,7 +8,7 @@
 namespace {
 
 static_assert(casty::mailbox{}.capacity == 0);
-static_assert(casty::mailbox{} == casty::mailbox{.overflow = casty::overflow::drop_new});
+static_assert(casty::mailbox{} == casty::mailbox{.overflow = casty::overflow::as_configured});
 static_assert(!(casty::mailbox{.capacity = 1} == casty::mailbox{.capacity = 2}));
 static_assert(casty::spawn_options{}.mailbox.capacity == casty::mailbox::as_configured);
 

@@ -287,8 +287,7 @@ TEST_CASE(
   });
 }
 
-TEST_CASE(
-    "runtime/routing/routers: a full routee is skipped; if all are full, the message overflows") {
+TEST_CASE("runtime/routing/routers: a full routee is skipped; if all are full, the router waits") {
   under_seeds<Log>([](auto& system, Log& log) {
     const auto door = system.spawn(gate());
     const auto pool = system.spawn(behaviors::pool(
@@ -311,10 +310,10 @@ TEST_CASE(
       pool.template tell<Order>("quick", number);
     }
     system.run();
-    CHECK(system.counts().dead_of(dead_letter_reason::overflow) == 2);
+    CHECK(system.counts().dead == 0);
     door.tell(Open{});
     CHECK(system.drain());
-    CHECK(log.size() == 15);
+    CHECK(log.size() == 17);
   });
 }
 

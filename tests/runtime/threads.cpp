@@ -313,7 +313,7 @@ TEST_CASE(
   casty::testkit::test_system system;
   spawn_never_idle(system, has_stopped);
 
-  CHECK(system.terminate(casty::duration::seconds(2)));
+  CHECK_FALSE(system.terminate(casty::duration::seconds(2)));  // its last message is lost
   CHECK(has_stopped);
 }
 

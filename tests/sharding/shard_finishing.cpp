@@ -1,7 +1,13 @@
+#include <atomic>
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
+#include <future>
+#include <list>
 #include <map>
 #include <string>
+#include <thread>
+#include <vector>
 
 #include <doctest/doctest.h>
 
@@ -130,6 +136,49 @@ TEST_CASE("sharding/shard_finishing: actors send to entities while they finish a
   };
   explore(1, scenario);
   explore(3, scenario);
+}
+
+// A simulated stop blocks the simulation, so this needs real nodes.
+TEST_CASE("sharding/shard_finishing: nodes that stop together handle the tells of each other") {
+  static constexpr casty::entity_type<Tick> tickers("tickers");
+  std::atomic<int> handled = 0;
+  const auto ticker = [&handled](const std::string& /*id*/) {
+    return behaviors::receive<Tick>(
+        [&handled](casty::actor_context<Tick>& ctx, Tick /*m*/) -> casty::task<void> {
+          co_await ctx.sleep(1ms);
+          ++handled;
+        });
+  };
+  std::list<casty::clustered_actor_system> nodes;
+  std::vector<casty::sharded_ref<Tick>> refs;
+  for (int count = 0; count < 3; ++count) {
+    casty::cluster_options options{.port = 0, .workers = 1, .log = casty::log_level::off};
+    if (!nodes.empty()) {
+      options.seed_nodes = {nodes.front().address()};
+    }
+    refs.push_back(
+        nodes.emplace_back(options).spawn(behaviors::sharded(ticker, {.num_shards = 6}), tickers));
+  }
+  for (const casty::sharded_ref<Tick>& each : refs) {
+    each["0"].tell(Tick{0});
+  }
+  while (handled < 3) {
+    std::this_thread::sleep_for(10ms);
+  }
+
+  for (std::size_t number = 0; number < 3000; ++number) {
+    refs[number % 3][std::to_string(number % meter_count)].tell(Tick{0});
+  }
+  std::vector<std::future<bool>> stops;
+  stops.reserve(nodes.size());
+  for (casty::clustered_actor_system& each : nodes) {
+    stops.push_back(std::async(std::launch::async, [&each] { return each.terminate(); }));
+  }
+
+  for (std::future<bool>& each : stops) {
+    CHECK(each.get());
+  }
+  CHECK(handled == 3003);
 }
 
 TEST_CASE("sharding/shard_finishing: tells that no owner can take are counted") {

@@ -25,9 +25,10 @@ constexpr duration lookup_interval = duration::seconds(1);
 constexpr duration unused_max = duration::seconds(30);  // then a connection is closed
 
 membership_driver_settings with_duties(membership_driver_settings settings,
-                                       const shard_strategies& strategies,
-                                       const client_service& clients) {
-  settings.duties = {std::make_shared<shard_allocator>(&strategies), clients.duty()};
+                                       const node_shards& shards, const client_service& clients) {
+  settings.duties = {
+      std::make_shared<shard_allocator>(&shards.strategies(), &shards.has_busy_entities()),
+      clients.duty()};
   return settings;
 }
 
@@ -98,7 +99,7 @@ node_membership::node_membership(actor_system& system, remote::node& node,
               .link_problems = std::bind_front(&remote::node::link_problems, &node)},
              seeds_, driver_, journals_, shards_, copy_admin(services_, copies_), data_admin(data_),
              transfer_admin(system, transfers_), listing_admin(system)),
-      driver_(with_duties(std::move(settings), shards_.strategies(), clients_), *this) {
+      driver_(with_duties(std::move(settings), shards_, clients_), *this) {
   copies_.reports().set_link_problems(std::bind_front(&remote::node::link_problems, &node));
 }
 

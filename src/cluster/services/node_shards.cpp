@@ -5,11 +5,14 @@
 
 #include "casty/core/error.hpp"
 #include "core/containers.hpp"
+#include "runtime/services/termination_state.hpp"
 
 namespace casty::cluster {
 
 namespace {
 
+// Leaves time for the rest of the leave.
+constexpr duration last_passes_timeout = duration::seconds(7);
 // Batches of moves. tests/sharding/sharded_many.cpp measures their effect.
 constexpr std::size_t batch_size_min = 2;
 constexpr std::size_t batches_max = 10;  // a leaving member has little time
@@ -225,6 +228,7 @@ void node_shards::find_table_obstacle(const cluster_state& state, const std::str
 
 void node_shards::finish(const std::shared_ptr<casty::detail::shard_pass>& pass) {
   const cluster_state* const state = host_.state();
+  has_busy_entities_ = state != nullptr && state->members().size() > 1;
   const auto can_succeed = [&](member_id id) { return id != self_ && can_receive(*state, id); };
   for (const auto& [name, type] : types_) {
     const bool is_known = state != nullptr && state->get().shards.contains(name);
@@ -232,6 +236,41 @@ void node_shards::finish(const std::shared_ptr<casty::detail::shard_pass>& pass)
                           is_known && type.options.pinned_to.empty() &&
                               std::ranges::any_of(state->get().shards.at(name).hosts, can_succeed));
   }
+}
+
+// If the other nodes terminate, too, the shards turn out to have no successor, and the entities may
+// have got their last tells. So the member stays until the entities have handled their messages.
+void node_shards::finish_last_shards(const cluster_state& state) {
+  const member* const own = state.find(self_);
+  if (has_busy_entities_ && last_pass_ == nullptr && own != nullptr &&
+      own->status == member_status::leaving && owns_shards(state, self_) &&
+      !can_hand_off_shards(state, self_)) {
+    last_pass_ = std::make_shared<casty::detail::shard_pass>();
+    review_last_pass(0, transport_.now() + last_passes_timeout);
+  }
+}
+
+// A pass has ended when the shards have released it. The first one cannot tell whether there is
+// more work, and other nodes may keep the entities busy for ever.
+void node_shards::review_last_pass(unsigned begun, duration until) {
+  constexpr unsigned passes_under_load_max = 3;
+  const bool has_ended = last_pass_.use_count() == 1;
+  const bool is_under_load = last_pass_->has_foreign_messages && begun >= passes_under_load_max;
+  if ((has_ended && begun >= 2 && (!last_pass_->has_more_work || is_under_load)) ||
+      transport_.now() >= until) {
+    last_pass_->is_abandoned = true;
+    has_busy_entities_ = false;
+    return;
+  }
+  if (has_ended) {
+    last_pass_ = std::make_shared<casty::detail::shard_pass>();
+    ++begun;
+    for (const auto& [name, type] : types_) {
+      type.observer->finish(last_pass_, false);
+    }
+  }
+  last_pass_timer_ = transport_.after(duration::milliseconds(2),
+                                      [this, begun, until] { review_last_pass(begun, until); });
 }
 
 void node_shards::flush(const std::shared_ptr<void>& hold) {
@@ -369,6 +408,7 @@ void node_shards::state_changed(const cluster_state& state, member_id self) {
     find_table_obstacle(state, name, type);
   }
   report_obstacles();
+  finish_last_shards(state);
 }
 
 // Called before new owners are reported. Otherwise a shard could give old messages of a removed

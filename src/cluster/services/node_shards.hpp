@@ -125,6 +125,8 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   }
   /// See `shard_observer::finish`.
   void finish(const std::shared_ptr<casty::detail::shard_pass>& pass);
+  /// For `shard_allocator`: see `finish_last_shards`.
+  [[nodiscard]] const bool& has_busy_entities() const noexcept { return has_busy_entities_; }
   /// See `shard_observer::flush`.
   void flush(const std::shared_ptr<void>& hold);
 
@@ -159,6 +161,8 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   void move_requested(const shard_move& move);
   void propose_releases(const std::string& type);
   void begin_batch();
+  void finish_last_shards(const cluster_state& state);
+  void review_last_pass(unsigned begun, duration until);
   void propose_use(const std::string& name, const open_type& type);
   void propose_for_journal(const std::string& name, const change& wanted);
   void find_table_obstacle(const cluster_state& state, const std::string& name, open_type& type);
@@ -181,6 +185,9 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
 
   member_id self_ = 0;
   bool has_lapsed_ = false;  // the member lease; stays set after a removal, until the next join
+  bool has_busy_entities_ = false;
+  std::shared_ptr<casty::detail::shard_pass> last_pass_;
+  std::unique_ptr<net::operation> last_pass_timer_;
   std::string store_failure_;
   std::map<std::string, open_type> types_;
   shard_strategies strategies_;

@@ -283,6 +283,12 @@ std::string reason_of_moves(const cluster_state& state, const shard_strategies* 
   return strategies != nullptr && strategies->contains(type) ? "strategy" : "rebalancing";
 }
 
+bool owns_shards(const cluster_state& state, member_id owner) {
+  return std::ranges::any_of(state.get().shards, [owner](const auto& each) {
+    return std::ranges::count(each.second.rows, owner, &shard_row::owner) != 0;
+  });
+}
+
 bool can_hand_off_shards(const cluster_state& state, member_id leaving) {
   return std::ranges::any_of(state.get().shards, [&](const auto& each) {
     const shard_type& type = each.second;

@@ -41,18 +41,24 @@ using shard_strategies = std::map<std::string, shard_strategy>;
 /// replaced first.
 [[nodiscard]] bool can_hand_off_shards(const cluster_state& state, member_id leaving);
 
+[[nodiscard]] bool owns_shards(const cluster_state& state, member_id owner);
+
 class shard_allocator final : public leader_duty {
  public:
-  explicit shard_allocator(const shard_strategies* strategies) noexcept : strategies_(strategies) {}
+  /// @param has_busy_entities  Of this member. While it is true, the member keeps its last shards.
+  explicit shard_allocator(const shard_strategies* strategies,
+                           const bool* has_busy_entities = nullptr) noexcept
+      : strategies_(strategies), has_busy_entities_(has_busy_entities) {}
 
   [[nodiscard]] bool is_used(const cluster_state& state) const override {
     return !state.get().shards.empty();
   }
   /// Shards that no other member can take end with the leaving member.
   [[nodiscard]] bool may_leave(const cluster_state& state, member_id self) const override {
-    return !can_hand_off_shards(state, self);
+    return !can_hand_off_shards(state, self) &&
+           (has_busy_entities_ == nullptr || !*has_busy_entities_ || !owns_shards(state, self));
   }
-  void begin_term() override { *this = shard_allocator(strategies_); }
+  void begin_term() override { *this = shard_allocator(strategies_, has_busy_entities_); }
   /// The changes to propose for shards without an owner, for this term only. The shards of a new
   /// type wait until all members use it, but no longer than 40 ms.
   [[nodiscard]] std::vector<change> decide(duration now, const cluster_state& state,
@@ -69,6 +75,7 @@ class shard_allocator final : public leader_duty {
                                const shard_type& type);
 
   const shard_strategies* strategies_;
+  const bool* has_busy_entities_;
   std::map<std::string, duration> new_types_;  // first seen at
   std::vector<member_id> hosts_;               // of all types, one after the other
   duration changed_at_ = {};                   // hosts_

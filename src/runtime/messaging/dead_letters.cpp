@@ -114,7 +114,7 @@ void keep_for_observer(worker& worker, std::string_view type, const actor_handle
   }
 }
 
-// The sender of a dropped ask learns of it. So an ask counts only if time has run out.
+// A request to an entity is not lost: its sender retries it, or learns of the failure.
 void count_if_lost(system_services& system, const envelope* message,
                    dead_letter_reason reason) noexcept {
   using enum dead_letter_reason;
@@ -122,9 +122,8 @@ void count_if_lost(system_services& system, const envelope* message,
                              message->kind != envelope_kind::reply && !message->operations->is_own;
   const bool is_of_stop = reason == stopped || reason == no_such_actor ||
                           reason == system_terminated || reason == peer_lost;
-  if (is_of_program && is_of_stop &&
-      (system.termination.is_cut_short ||
-       (drops_accepted && (message->flags & envelope::of_ask) == 0))) {
+  if (is_of_program && is_of_stop && (message->flags & envelope::of_ask) == 0 &&
+      (system.termination.is_cut_short || drops_accepted)) {
     ++system.termination.lost_messages;
   }
 }
@@ -166,6 +165,7 @@ void to_dead_letters(system_services* system, envelope* message,
                      dead_letter_reason reason) noexcept {
   if (message->kind != envelope_kind::reply && (message->flags & carrier_flag) != 0) {
     message = unwrap_lost_ask(message, reason);
+    message->flags |= envelope::of_ask;
   }
   if (system != nullptr && system->is_terminating.load(std::memory_order_relaxed)) {
     count_if_lost(*system, message, reason);

@@ -88,6 +88,7 @@ identified_message::~identified_message() {
     return;
   }
   if (worker::current() != nullptr) {
+    message->flags |= envelope::of_ask;
     drop_unsent(message, dead_letter_reason::stopped);
   } else {
     discard(message);

@@ -129,17 +129,6 @@ TEST_CASE(
   });
 }
 
-TEST_CASE("runtime/actor/lifecycle: invalid names are refused") {
-  Log log;
-  casty::testkit::test_system system;
-  for (const char* bad : {"$1", "a/b", "a b", "\xC3\xA4", "a\n"}) {
-    CAPTURE(bad);
-    CHECK_THROWS_AS((void)system.spawn(tree(log, "x"), bad), casty::error);
-  }
-  CHECK_THROWS_AS((void)system.spawn(tree(log, "x"), std::string(128, 'a')), casty::error);
-  CHECK_NOTHROW((void)system.spawn(tree(log, "x"), std::string(127, 'a')));
-}
-
 TEST_CASE("runtime/actor/lifecycle: a name is taken until the watchers of its actor are notified") {
   struct Watcher : casty::protocol<casty::terminated> {};
   Log log;

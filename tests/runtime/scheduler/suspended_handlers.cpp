@@ -47,7 +47,8 @@ struct logged_system {
   // Terminates the system, and returns the time that this took.
   casty::duration terminate() {
     const casty::duration begin = system.now();
-    CHECK(system.terminate(10s));
+    const bool has_lost_nothing = system.terminate(10s);
+    CHECK(has_lost_nothing == has_ended);
     return system.now() - begin;
   }
 
@@ -76,8 +77,10 @@ TEST_CASE("runtime/scheduler/suspended_handlers: the log names a handler that de
   logged.system.run();
 
   CHECK(logged.terminate() == 5s);
-  CHECK(logged.lines == std::vector<std::string>{"/user/client: the system waits for a suspended "
-                                                 "handler: GetQuote to /user/broker"});
+  REQUIRE(logged.lines.size() == 2);
+  CHECK(logged.lines[0] ==
+        "/user/client: the system waits for a suspended handler: GetQuote to /user/broker");
+  CHECK(logged.lines[1].starts_with(": the system has terminated before it has handled all"));
   CHECK_FALSE(logged.has_ended);
 }
 
