@@ -6,7 +6,6 @@
 #include <list>
 #include <map>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -147,6 +146,7 @@ TEST_CASE("sharding/shard_finishing: nodes that stop together handle the tells o
         [&handled](casty::actor_context<Tick>& ctx, Tick /*m*/) -> casty::task<void> {
           co_await ctx.sleep(1ms);
           ++handled;
+          handled.notify_all();
         });
   };
   std::list<casty::clustered_actor_system> nodes;
@@ -162,8 +162,8 @@ TEST_CASE("sharding/shard_finishing: nodes that stop together handle the tells o
   for (const casty::sharded_ref<Tick>& each : refs) {
     each["0"].tell(Tick{0});
   }
-  while (handled < 3) {
-    std::this_thread::sleep_for(10ms);
+  for (int seen = handled; seen < 3; seen = handled) {
+    handled.wait(seen);
   }
 
   for (std::size_t number = 0; number < 3000; ++number) {
