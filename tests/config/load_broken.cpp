@@ -229,6 +229,15 @@ TEST_CASE("config/load_broken: the error for a key without a near one says to re
             .starts_with("casty.toml:2:1: unknown key 'level_max' in [cluster]; remove it, or"));
 }
 
+TEST_CASE("config/load_broken: the error for an unknown key escapes its control characters") {
+  CHECK(error_in(R"("a\nb\t" = 1)").starts_with(R"(casty.toml:1:1: unknown key 'a\u000Ab\u0009')"));
+}
+
+TEST_CASE("config/load_broken: the error for an inline table of several lines names the rule") {
+  CHECK(error_in("[defaults]\nmailbox = {\n  capacity = 1\n}\n")
+            .ends_with("in TOML 1.0, an inline table has one line, and no comma at its end"));
+}
+
 TEST_CASE("config/load_broken: an address with a space or a comma is refused, with the cause") {
   check_errors(stray_letters);
 }

@@ -64,6 +64,21 @@ TEST_CASE_FIXTURE(project, "cluster/services/storage_place: a subfolder gets no 
   CHECK(start("sqlite:e.db").c_str() == Contains("has opened its storage"));
 }
 
+TEST_CASE_FIXTURE(project, "cluster/services/storage_place: paths outlast a change of directory") {
+  casty::cluster_options options{.port = 0, .workers = 1, .log = casty::log_level::off};
+  options.data_dir = "state";
+  options.storage = "sqlite:e.db";
+  casty::clustered_actor_system node(options);
+  fs::create_directory("work");
+  fs::current_path("work");
+
+  (void)node.storage();
+
+  CHECK(fs::is_empty("."));
+  CHECK(fs::exists("../e.db"));
+  CHECK(fs::exists("../state/storage.txt"));
+}
+
 TEST_CASE_FIXTURE(project, "cluster/services/storage_place: a misread path is not created") {
   for (const std::string path : {" e.db", "e.db ", "e.db?mode=rwc", "file:e.db"}) {
     CHECK(start("sqlite:" + path).c_str() == Contains("would create the empty file"));
