@@ -264,7 +264,7 @@ TEST_CASE("sources/sink: the wait of an actor names the actor on the other side"
   transfer.reader.pause = 1h;
   system.advance(1min);
   CHECK(awaited_by(writer) == "capacity from /user/reader/$reader");
-  CHECK(system.terminate());
+  CHECK_FALSE(system.terminate());  // both handlers are cut off
 }
 
 TEST_CASE("sources/sink: an event-sourced handler writes up to the capacity, and its child more") {

@@ -4,8 +4,6 @@
 #include <cstdint>
 #include <utility>
 
-#include "cluster/services/storage_place.hpp"
-
 namespace casty::cluster {
 
 namespace {
@@ -29,7 +27,7 @@ observe::finding expiry_finding(const net::certificate_expiry& due, const std::s
 }  // namespace
 
 credential_report::credential_report(const cluster_options& options)
-    : certificate_file_(options.tls ? resolved_path(options.tls->certificate) : "") {}
+    : certificate_file_(options.tls ? options.tls->certificate : "") {}
 
 void credential_report::update(const net::certificate_status& status) {
   status_.change([&](net::certificate_status& kept) { kept = status; });
