@@ -10,6 +10,7 @@
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/messaging/dead_letters.hpp"
+#include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/messaging/permit_counters.hpp"
 #include "runtime/messaging/traced_messages.hpp"
 #include "runtime/services/system_services.hpp"
