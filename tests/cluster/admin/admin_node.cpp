@@ -7,6 +7,7 @@
 // With CASTY_TEST_JOURNAL, the entities count their requests in this PostgreSQL database, and the
 // node asks them all the time. It appends a line to the file CASTY_TEST_HISTORY for each request
 // ("ID sent") and for each reply ("ID COUNT").
+#include "casty/sharding/detail/shard_number.hpp"
 #include "cluster/admin/admin.hpp"
 
 #include <cstdint>
@@ -51,15 +52,26 @@ casty::behavior<Entity> counter(const std::string& id, const casty::journal& jou
           })});
 }
 
+constexpr std::uint32_t num_shards = 12;
+
+// Each shard has two of the entities, so each owner of a shard appears among their places.
+std::string name_of_entity(std::uint32_t number) {
+  std::string name = std::to_string(number);
+  while (casty::detail::shard_number(name, num_shards) != number % num_shards) {
+    name += '+';
+  }
+  return name;
+}
+
 std::string ask_all(casty::clustered_actor_system& node,
                     const casty::sharded_ref<Entity>& entities) {
   const char* const path = std::getenv("CASTY_TEST_HISTORY");
   std::ofstream history(path == nullptr ? "/dev/null" : path, std::ios::app);
   std::vector<casty::future<Place>> asks;
-  for (int id = 0; id < 24; ++id) {
+  for (std::uint32_t id = 0; id < 2 * num_shards; ++id) {
     history << id << " sent" << std::endl;
     asks.push_back(
-        node.ask<Count>(entities[std::to_string(id)]).within(casty::duration::seconds(1)));
+        node.ask<Count>(entities[name_of_entity(id)]).within(casty::duration::seconds(1)));
   }
   std::string places;
   for (std::size_t id = 0; id < asks.size(); ++id) {
@@ -125,7 +137,7 @@ int main(int argument_count, char** arguments) {
     const casty::journal journal = open_journal(conninfo);
     const auto entity = [=](const std::string& id) { return counter(id, journal, address); };
     const auto entities =
-        node.spawn(casty::behaviors::sharded(entity, {.num_shards = 12}), "accounts");
+        node.spawn(casty::behaviors::sharded(entity, {.num_shards = num_shards}), "accounts");
     std::thread([&node, entities] { reply_to_lines(node, entities); }).detach();
     if (conninfo != nullptr) {
       node.spawn(load(node, entities), "load", {.dispatcher = casty::dispatcher::blocking})

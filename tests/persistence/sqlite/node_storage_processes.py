@@ -89,8 +89,11 @@ class Cluster:
         return "-" not in lists and [each.split(",")[1:] for each in lists]
 
 
-def has_refused_store(cluster, number):
-    """A store writes nothing during the fault if its shards wait for other, closed stores."""
+def has_failed_store(cluster, number, fault):
+    """A store writes nothing during the fault if its shards wait for other, closed stores. It must
+    close after each failed sync, but it survives a lack of space for a checkpoint or a query."""
+    if fault == "quota":
+        return "replicated type has failed" in cluster.logs(number)
     refused = cluster.disk(number) / "refused"
     return refused.exists() and "events.db" in refused.read_text()
 
@@ -111,7 +114,7 @@ def outlast_fault(cluster, fault, victims, choice):
     ended_at = time.monotonic()
     wait_until("all lists take writes", lambda: min(cluster.served_at.values()) > ended_at, 0.05)
     recovery = time.monotonic() - ended_at
-    failed = [each for each in victims if has_refused_store(cluster, each)]
+    failed = [each for each in victims if has_failed_store(cluster, each, fault)]
     check(failed, "the fault has hit no store")
     wait_until("all stores are open", lambda: all(has_reopened(cluster, each) for each in failed))
     time.sleep(choice.uniform(0, 2))
