@@ -421,6 +421,11 @@ unit_tests = {
     'runtime/scheduler/network_worker.cpp',
     'sharding/hosting.cpp',
     'sharding/shard_finishing.cpp',
+    'sharding/awaited_parcel.cpp',
+    'sharding/storage/type_projections_erasure.cpp',
+    'sharding/walk/snapshot_walk_deployments.cpp',
+    'persistence/entities/outside_calls_owners.cpp',
+    'persistence/entities/state_copies.cpp',
     'sharding/detail/hosted_ask.cpp',
     'sharding/named_types.cpp',
     'sharding/wake/task_parcel.cpp',
@@ -712,6 +717,7 @@ foreach name, listed : {
     'support/limit_scenarios.cpp',
   ],
   'entities': [
+    'support/accepted_work.cpp',
     'support/call_days.cpp',
     'support/call_days_threads.cpp',
     'support/call_model.cpp',
@@ -761,6 +767,7 @@ suite_support = {
 # These tests cannot be in a namespace of tools/unity.py: they specialize templates, replace
 # functions of the C library, depend on the full names of their types, or repeat a name of support/.
 compiled_alone = [
+  'persistence/entities/state_copies.cpp',
   'persistence/detail/entity_handlers_ordinary.cpp',
   'archive/dump_lines.cpp',
   'ddata/topic.cpp',

@@ -34,7 +34,7 @@ sent_failure read_failure(wire::byte_reader& from, errc code) {
   sent_failure failure{code, read_text(from)};
   const auto cause = static_cast<detail::failure_cause>(from.read_number<std::uint8_t>());
   failure.facts.cause =
-      cause <= detail::failure_cause::long_replay ? cause : detail::failure_cause::none;
+      cause <= detail::failure_cause::out_of_order ? cause : detail::failure_cause::none;
   failure.facts.is_unapplied = from.read_number<std::uint8_t>() != 0;
   failure.facts.retry_after_seconds = from.read_number<std::uint32_t>();
   return failure;

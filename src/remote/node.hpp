@@ -38,6 +38,7 @@
 #include "remote/received_asks.hpp"
 #include "remote/refusal_log.hpp"
 #include "remote/secret_numbers.hpp"
+#include "runtime/messaging/send_receipts.hpp"
 #include "runtime/services/node_link.hpp"
 
 namespace casty::remote {
@@ -332,6 +333,16 @@ class node final : public detail::remote_node,
   // Clients come and go, and never return after a restart. So nothing of them may stay.
   void note_client(const std::string& address);
   void erase_gone_clients();
+  // Adds the ask to the table and to the message. Returns its number.
+  std::uint64_t add_pending_ask(wire::message_writer& to,
+                                std::unique_ptr<wire::pending_reply> asker);
+  [[nodiscard]] std::shared_ptr<wire::reply_route> route_to(const known_peer& asker,
+                                                            std::uint64_t number);
+  // See node_receipts.cpp.
+  void add_receipt(wire::message_writer& to, detail::send_receipt receipt);
+  [[nodiscard]] detail::send_receipt receipt_in(byte_view asks);
+  // Release 0.7 confirms no send, so these sends succeed when their messages are on their way.
+  void confirm_sends_to_previous(const std::string& address);
   // Counts the asks in a message towards `requests_max`. False if they do not fit.
   [[nodiscard]] bool take_permits(byte_view message);
   // `asks` are the asks in the message. They fail if the message cannot be delivered.

@@ -213,13 +213,21 @@ void node::on_tell(const net::node_identity& from, byte_view bytes, byte_view as
     return refuse_asks(from, asks, errc::schema_mismatch);
   }
   inbound_.set_receiver(number);
-  if (at != descriptor->count && has_same_names(*inbound_.sender(), descriptor->messages[at]))
-      [[likely]] {
-    descriptor->messages[at].deliver(to, at, rest_of(bytes, reader), inbound_, nullptr);
-  } else if (!deliver_with_plan(to, fingerprint, *descriptor, rest_of(bytes, reader))) {
-    refuse_message(from, number, fingerprint, *descriptor);
-    refuse_asks(from, asks, errc::schema_mismatch);
+  const auto deliver = [&] {
+    if (at != descriptor->count && has_same_names(*inbound_.sender(), descriptor->messages[at]))
+        [[likely]] {
+      descriptor->messages[at].deliver(to, at, rest_of(bytes, reader), inbound_, nullptr);
+    } else if (!deliver_with_plan(to, fingerprint, *descriptor, rest_of(bytes, reader))) {
+      refuse_message(from, number, fingerprint, *descriptor);
+      refuse_asks(from, asks, errc::schema_mismatch);
+    }
+  };
+  if (!has_receipt(asks)) [[likely]] {
+    return deliver();
   }
+  const auto target =
+      is_of_shard_actor(*descriptor) ? detail::send_target::shard : detail::send_target::actor;
+  detail::send_with_receipt(receipt_in(asks), to, target, deliver);
 }
 
 // Refs, asks and watches belong to the session that announced them to the peer. If this node has

@@ -298,6 +298,7 @@ void node::authenticated(const net::node_identity& peer, net::lane lane) {
   }
   forget_gone_peers();  // a peer that never sends a message gets a queue, too
   channel_to(peer.address)->send_notices();
+  confirm_sends_to_previous(peer.address);
   if (has_terminated_) {
     send_goodbye(peer);
   }

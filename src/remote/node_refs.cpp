@@ -68,6 +68,11 @@ class node::remote_actor_link final : public wire::remote_actor {
     return is_sent;
   }
   void when_writable(reply_to<bool> waiter) override { queue_->when_writable(std::move(waiter)); }
+  void add_receipt(wire::message_writer& to, const void* payload) override {
+    if (detail::send_receipt receipt = detail::take_receipt(payload); receipt.ask() != nullptr) {
+      node_.add_receipt(to, std::move(receipt));
+    }
+  }
   const wire::field_plan* lossy_plan() const noexcept override { return lossy_plan_.get(); }
 
  private:
@@ -192,7 +197,8 @@ std::vector<node::pending_ask> node::take_expired_asks(duration now) {
   return expired;
 }
 
-void node::write_reply_to(wire::message_writer& to, std::unique_ptr<wire::pending_reply> asker) {
+std::uint64_t node::add_pending_ask(wire::message_writer& to,
+                                    std::unique_ptr<wire::pending_reply> asker) {
   std::vector<pending_ask> expired;  // destroyed without the lock, because that notifies the askers
   const std::lock_guard lock(mutex_);
   const std::uint64_t number = numbers_.next();
@@ -206,6 +212,11 @@ void node::write_reply_to(wire::message_writer& to, std::unique_ptr<wire::pendin
   if (!std::exchange(searches_late_asks_, true)) {
     transport_.post([this] { search_late_asks_after(duration::milliseconds(25)); });
   }
+  return number;
+}
+
+void node::write_reply_to(wire::message_writer& to, std::unique_ptr<wire::pending_reply> asker) {
+  const std::uint64_t number = add_pending_ask(to, std::move(asker));
   write_text(to.bytes(), self_.address);
   to.bytes().append_number(self_.incarnation);
   to.bytes().append_varint(number);
@@ -231,13 +242,17 @@ std::shared_ptr<wire::reply_route> node::inbound::read_reply_to(wire::byte_reade
   if (asker != sender_->identity) {
     from.throw_bad("a reply_to of another node than the sender");
   }
-  auto route = std::allocate_shared<remote_reply_route>(
-      detail::block_allocator<remote_reply_route>(), node_, node_.channel_to(asker.address),
-      asker.incarnation, sender_->number, number);
+  std::shared_ptr<wire::reply_route> route = node_.route_to(*sender_, number);
   if (plan_ != nullptr) [[unlikely]] {
-    route->set_plan(*plan_);
+    static_cast<remote_reply_route&>(*route).set_plan(*plan_);
   }
   return route;
+}
+
+std::shared_ptr<wire::reply_route> node::route_to(const known_peer& asker, std::uint64_t number) {
+  return std::allocate_shared<remote_reply_route>(detail::block_allocator<remote_reply_route>(),
+                                                  *this, channel_to(asker.identity.address),
+                                                  asker.identity.incarnation, asker.number, number);
 }
 
 std::pair<std::uint64_t, bool> node::export_actor(const detail::actor_handle& actor,

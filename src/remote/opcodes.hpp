@@ -77,6 +77,12 @@ void for_each_ask(byte_view asks, const Visit& visit) {
     visit(reader.read_number<std::uint64_t>());
   }
 }
+/// Whether the first ask is the receipt of a send: see node_receipts.cpp.
+[[nodiscard]] inline bool has_receipt(byte_view asks) noexcept {
+  constexpr std::size_t bytes = sizeof(std::uint64_t);
+  return asks.size() >= 2 * bytes &&
+         std::ranges::equal(asks.first(bytes), asks.subspan(bytes, bytes));
+}
 inline void write_opcode(wire::byte_buffer& to, opcode kind) {
   to.append_number(static_cast<std::uint8_t>(kind));
 }

@@ -10,6 +10,7 @@
 #include "remote/dropped_fields.hpp"
 #include "remote/twins.hpp"
 #include "runtime/messaging/permit_counters.hpp"
+#include "runtime/messaging/send_receipts.hpp"
 
 namespace casty::wire::detail {
 
@@ -91,6 +92,9 @@ step send(cell* self, const proxy_state& proxy, envelope* message) {
   thread_local message_writer writer;
   const message_descriptor& descriptor = proxy.protocol->messages[message->tag];
   const bool is_known = proxy.receiver->begin(writer, descriptor);
+  if (message->is_of_send()) [[unlikely]] {
+    proxy.receiver->add_receipt(writer, casty::detail::payload_address(message));
+  }
   descriptor.write(writer, casty::detail::payload_address(message));
   const byte_view bytes = writer.bytes().view();
   if (!is_known || (proxy.protocol->has_twins &&
@@ -147,6 +151,7 @@ casty::detail::actor_handle spawn_proxy_with(const protocol_descriptor& protocol
                            one_for_one_strategy{.decider = decider(&always_resume)}),
       path, proxy_options());
   limit_waiting_tells(proxy, 0);
+  casty::detail::make_relay(proxy);
   return proxy;
 }
 

@@ -123,13 +123,15 @@ clustered_actor_system& node_behind(system_services* system) {
 
 void start_named_request(system_services* system, const named_type& type,
                          std::unique_ptr<repeated_request> request) {
+  const std::uint64_t sender = local_sender();
   const auto held = std::make_shared<std::unique_ptr<repeated_request>>(std::move(request));
   const auto is_late = [system, held, begun_at = system->now()] {
     (void)(*held)->extend_deadline();
     (*held)->waited = system->now() - begun_at;
     return (*held)->waited >= (*held)->deadline;
   };
-  const auto start = [system, name = std::string(type.name), held, is_late](const error* failure) {
+  const auto start = [system, name = std::string(type.name), held, is_late,
+                      sender](const error* failure) {
     if (failure != nullptr) {
       const reason_scope explained(detail_of(*failure));
       (*held)->fail(failure->code(), {.is_unapplied = true});
@@ -142,7 +144,7 @@ void start_named_request(system_services* system, const named_type& type,
     const actor_handle shard =
         sharding::find_shard_actor(shards_of(system), name, (*held)->entity());
     if (shard.actor != nullptr) {  // otherwise the client terminates
-      start_request(shard, std::move(*held));
+      start_request(shard, std::move(*held), sender);
     }
   };
   when_open(system, type, {start, is_late});

@@ -80,7 +80,7 @@ bool send_order::must_wait(std::uint64_t sender, std::string_view id) noexcept t
 }
 
 void send_order::pass_on(std::unique_ptr<repeated_request> request, ordered_entity* entity) {
-  if (request->replaces_plain_ask && !request->is_urgent) {
+  if (!request->is_urgent) {
     if (entity != nullptr) {
       ++entity->open_counts[request->origin];
       request->ordered = entity;

@@ -105,7 +105,8 @@ void shard_runner::send_releases() {
 }  // namespace casty::sharding
 
 void casty::detail::start_projection(const shard_actors& shards, std::string_view name,
-                                     const projection_factory& factory, dispatcher threads) {
+                                     const projection_factory& factory, dispatcher threads,
+                                     bool handles_erasures) {
   const std::shared_ptr<sharding::type_storage> storage = sharding::storage_behind(shards);
   const sharding::storage_layout& layout = storage->layout();
   const std::string subject = "the projection " + quoted_name(name) + " of '" + layout.type + "'";
@@ -120,7 +121,8 @@ void casty::detail::start_projection(const shard_actors& shards, std::string_vie
   storage->projections().add({std::string(name), factory,
                               threads == dispatcher::blocking
                                   ? std::make_shared<thread_pool>(sharding::projection_threads_max)
-                                  : nullptr});
+                                  : nullptr,
+                              handles_erasures});
   sharding::start_projection_reporter(storage);
   for (std::uint32_t part = 0; part < layout.parts; ++part) {
     sharding::tell((*shards)[part], sharding::runner_event([](sharding::shard_runner& runner) {

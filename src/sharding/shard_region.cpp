@@ -15,6 +15,7 @@
 #include "cluster/state/shard_table.hpp"
 #include "core/reject_if.hpp"
 #include "net/transport/host_and_port.hpp"
+#include "runtime/messaging/bounded_mailbox.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
 #include "runtime/system/own_actors.hpp"
@@ -246,8 +247,11 @@ actor_handle open_singleton(clustered_actor_system& node, std::string_view name,
 
 actor_handle spawn_forwarder(clustered_actor_system& node, std::string_view name,
                              behavior_base&& forwarder) {
+  // Only an actor with a permit counter can be a relay. The limits come later on the way.
   const actor_handle made =
-      spawn_own(services_of(node), std::move(forwarder), {}, {.home = own_home::beside_network});
+      spawn_own(services_of(node), std::move(forwarder), {},
+                {.mailbox = {unbounded, limits_only_sends}, .home = own_home::beside_network});
+  make_relay(made);
   static_cast<shard_region&>(*shards_of(node).find(name)).places().describe(made, 0, "singleton ");
   return made;
 }

@@ -115,8 +115,12 @@ void shard_requests::begin(open_request&& request, std::uint64_t epoch) {
   }
   CASTY_CHECK(open_.empty() || open_.rbegin()->first < last_number_, "request numbers grow");
   const auto begun = open_.emplace_hint(open_.end(), last_number_, std::move(request));
-  by_entity_.emplace(begun->second.request->entity(), begun->first);
-  send(begun->first, begun->second, epoch);
+  if (order_.is_in_turn(order_.add(begun->first, begun->second))) [[likely]] {
+    send(begun->first, begun->second, epoch);
+  } else {
+    begun->second.ticks_to_wait = 1;
+    has_idle_requests_ = true;
+  }
 }
 
 void shard_requests::begin_waiting(std::uint64_t epoch) {
@@ -153,7 +157,9 @@ void shard_requests::begin_waiting(std::uint64_t epoch) {
 }
 
 void shard_requests::send_overtaken() {
-  const auto is_overtaken = [](const open_request& each) { return each.request->is_overtaken; };
+  const auto is_overtaken = [](const open_request& each) {
+    return each.request->is_overtaken && !has_key(*each.request);
+  };
   for (const open_request& each : waiting_) {
     if (is_overtaken(each)) {
       route_(each.request->take_plain_ask({.sender = each.request->sender}));
@@ -182,12 +188,12 @@ bool shard_requests::is_skipped(const open_request& waiting) {
 
 void shard_requests::check_invariants() const {
   const auto is_open = [this](const auto& each) { return open_.contains(each.first); };
-  CASTY_CHECK(by_entity_.size() == open_.size(), "the index by entity has each open request");
+  CASTY_CHECK(order_.size() == open_.size(), "the index by entity has each open request");
   CASTY_CHECK(std::ranges::none_of(refused_, is_open), "no number is both open and refused");
 }
 
 void shard_requests::send(std::uint64_t number, open_request& sent, std::uint64_t epoch) {
-  const std::uint64_t oldest = by_entity_.lower_bound({sent.request->entity(), 0})->second;
+  const std::uint64_t oldest = order_.oldest_number(sent.request->entity());
   parcel_ptr attempt;
   try {
     attempt =
@@ -208,12 +214,15 @@ void shard_requests::send(std::uint64_t number, open_request& sent, std::uint64_
   sent.attempt.follow(sent.request->ask());
   sent.suspicion.begin_attempt(owners_);
   sent.epoch = epoch;
+  sent.path = order_.path();
+  sent.awaits_replay = false;
   sent.ticks_to_wait = ticks_of_first_silence << std::min(sent.silences, doublings_max);
   route_(std::move(attempt));
 }
 
 bool shard_requests::end_attempt(open_request& open, errc failure) {
   open.attempt = {};
+  has_idle_requests_ = true;
   open.suspicion.end_turn();
   if (failure != errc::unavailable ||
       !open.suspicion.count_crash(owners_, *open.request, host_.limits().meter().type) ||
@@ -228,7 +237,7 @@ bool shard_requests::end_attempt(open_request& open, errc failure) {
 void shard_requests::send_next_suspect(std::uint64_t epoch) {
   for (auto& [number, each] : open_) {
     if (each.suspicion.is_suspect() && each.is_due() && !each.suspicion.is_culprit() &&
-        !each.request->is_overtaken) {
+        !each.request->is_overtaken && order_.is_in_turn(order_.find(number, each))) {
       if (each.suspicion.take_turn(owners_)) {
         send(number, each, epoch);
       }
@@ -237,11 +246,16 @@ void shard_requests::send_next_suspect(std::uint64_t epoch) {
   }
 }
 
+void shard_requests::send_in_turn(std::string_view entity, std::uint64_t epoch) {
+  order_.release(entity,
+                 [&](std::uint64_t number, open_request& next) { send(number, next, epoch); });
+}
+
 // If the shard table of this node lacks the raised epoch, the next tick tries again.
 void shard_requests::refused(std::uint64_t number, detail::failure_cause cause,
                              std::uint64_t epoch) {
   auto ended = open_.extract(number);
-  by_entity_.erase({ended.mapped().request->entity(), number});
+  order_.remove(order_.find(number, ended.mapped()));
   if (ended.mapped().failures != 0 && cause == detail::failure_cause::stale_attempt) {
     ended.mapped().request->fail(errc::unavailable);
     return;
@@ -283,10 +297,19 @@ void shard_requests::ended(std::uint64_t number, errc failure, detail::failure_f
     return;
   }
   open_request& open = found->second;
+  if (facts.cause == detail::failure_cause::out_of_order) [[unlikely]] {
+    order_.note_failure(order_.find(number, open));
+    open.ticks_to_wait = 1;
+    (void)end_attempt(open, errc::conflict);
+    send_in_turn(open.request->entity(), epoch);
+    return;
+  }
   if (facts.cause == detail::failure_cause::long_replay) [[unlikely]] {
     // After an attempt with an unknown outcome, `overloaded` would promise too much.
     if (open.failures != 0 || can_wait(open, duration::seconds(facts.retry_after_seconds))) {
       open.ticks_to_wait = ticks_to_wait_max;
+      open.awaits_replay = true;
+      order_.note_failure(order_.find(number, open));
       (void)end_attempt(open, errc::overloaded);
       return;
     }
@@ -300,7 +323,11 @@ void shard_requests::ended(std::uint64_t number, errc failure, detail::failure_f
                         (failure == errc::overloaded && open.failures == 0);
   if (is_final) {
     ticks_without_end_ = 0;
-    by_entity_.erase({open.request->entity(), number});
+    const auto position = order_.find(number, open);
+    if (has_idle_requests_ && failure == errc{}) [[unlikely]] {
+      order_.note_success(position);
+    }
+    order_.remove(position);
     if (failure != errc{}) {
       // If the entity has refused a retry, the write of an earlier attempt may still arrive.
       facts.is_unapplied = facts.is_unapplied && open.failures == 0;
@@ -309,7 +336,11 @@ void shard_requests::ended(std::uint64_t number, errc failure, detail::failure_f
       open.request->pass_reply_on(const_cast<detail::ask_state*>(attempt));
     }
     const bool was_suspect = open.suspicion.is_suspect();
-    open_.erase(found);
+    if (has_idle_requests_) [[unlikely]] {
+      send_in_turn(open_.extract(found).mapped().request->entity(), epoch);
+    } else {
+      open_.erase(found);
+    }
     if (was_suspect) [[unlikely]] {
       send_next_suspect(epoch);
     }
@@ -319,6 +350,7 @@ void shard_requests::ended(std::uint64_t number, errc failure, detail::failure_f
     return;
   }
   open.ticks_to_wait = std::min(1U << std::min(open.failures++, 4U), ticks_to_wait_max);
+  order_.note_failure(order_.find(number, open));
   (void)end_attempt(open, failure);
 }
 
@@ -360,7 +392,7 @@ void shard_requests::tick(std::uint64_t epoch) {
     }
   }
   std::erase_if(refused_, [](const auto& each) { return each.second.ticks_left == 0; });
-  std::erase_if(by_entity_, [&](const auto& key) { return open_.at(key.second).ticks_left == 0; });
+  order_.remove_expired();
   std::erase_if(open_, [](const auto& each) { return each.second.ticks_left == 0; });
   std::erase_if(waiting_, [](const open_request& each) { return each.ticks_left == 0; });
   for (auto& [number, each] : open_) {
@@ -380,18 +412,21 @@ void shard_requests::tick(std::uint64_t epoch) {
       }
       ++each.failures;
       ++each.silences;
+      order_.note_failure(order_.find(number, each));
       // The end of that attempt is still in the mailbox, and names the ask by its address.
       silent = std::move(each.attempt);
       if (end_attempt(each, errc::unavailable)) {
         continue;
       }
     }
-    if (each.suspicion.take_turn(owners_)) {
+    if (order_.is_in_turn(order_.find(number, each)) && each.suspicion.take_turn(owners_)) {
       send(number, each, epoch);
     } else {
       each.ticks_to_wait = 1;
     }
   }
+  has_idle_requests_ =
+      std::ranges::any_of(open_, [](const auto& each) { return each.second.attempt.is(nullptr); });
   begin_waiting(epoch);
   check_invariants();
   is_ticking_ = !open_.empty() || !refused_.empty() || !waiting_.empty();
@@ -401,7 +436,7 @@ void shard_requests::tick(std::uint64_t epoch) {
 }
 
 void shard_requests::end_session() {
-  by_entity_.clear();
+  order_.clear();
   for (auto& [number, each] : std::exchange(open_, {})) {
     each.request->fail(errc::unavailable);
   }

@@ -187,6 +187,7 @@ compile_fail_programs = [
   'persistence/calls_performer_without_key.cpp',
   'persistence/entity_hidden_reply_to.cpp',
   'persistence/entity_move_only_state.cpp',
+  'persistence/entity_shared_state.cpp',
   'persistence/entity_changes_state.cpp',
   'persistence/entity_context_foreign_event.cpp',
   'persistence/entity_context_unlisted_answer.cpp',

@@ -153,6 +153,16 @@ planted = {
     'support': 'entities',
     'has_bugs_inside': true,
   },
+  'accepted_work': {
+    'test': '../sharding/shard_finishing_planted_bugs.cpp',
+    'units': ['sharding'],
+    'files': [
+      '../../src/persistence/detail/command_batch.cpp',
+      '../../src/persistence/detail/entity_base.cpp',
+    ],
+    'support': 'entities',
+    'has_bugs_inside': true,
+  },
   'ddata': {
     'test': '../ddata/shard/data_shard_planted_bugs.cpp',
     'units': ['ddata'],

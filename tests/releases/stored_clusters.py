@@ -44,8 +44,7 @@ def fill(cluster, version):
     write_on_each_node(cluster, "c")
     for name in cluster.objects:
         cluster.any_node().run(f"{name} occupy")
-    # An old call waits for up to five minutes if its first attempt after the start is lost. So
-    # only the clusters of 0.5 have open calls; mixed_versions.py checks those of the last release.
+    # The clusters of 0.5 have open calls; mixed_versions.py checks those of the last release.
     cluster.payments.plant_without_calls(cluster)
     features.plant(cluster)
     features.export_archive(cluster, cluster.folder / "cluster.archive")

@@ -109,16 +109,20 @@ TEST_CASE("sharding/crash_suspicion: requests that were open in the same crashes
 TEST_CASE("sharding/crash_suspicion: the requests of a crash are not retried together") {
   faulty_tills t(1);
   t.faults_max = 1;
+  t.hosted.num_shards = 1;
   t.run([&](cluster& c) {
-    (void)book(c, "a", 0).get();
+    for (int order = 1; order <= 30; ++order) {  // those to one entity would keep their order
+      (void)book(c, std::to_string(order), 0).get();
+    }
     const auto replied_at = std::make_shared<std::vector<duration>>();
 
     for (int order = 1; order <= 30; ++order) {
-      book(c, "a", order).then([&c, replied_at](const casty::result<Verdict>& reply) {
-        if (reply) {
-          replied_at->push_back(c.now());
-        }
-      });
+      book(c, std::to_string(order), order)
+          .then([&c, replied_at](const casty::result<Verdict>& reply) {
+            if (reply) {
+              replied_at->push_back(c.now());
+            }
+          });
     }
     c.run_for(20s);
 

@@ -166,6 +166,73 @@ TEST_CASE("sharding/send_order: an actor's messages keep their order through an 
   });
 }
 
+TEST_CASE("sharding/send_order: a tell also waits for an ask by name, and for one with a key") {
+  log_cluster t("postgresql://simulated");
+  t.run([&t](simulation::cluster& c) {
+    const casty::entity_ref<Log> entity = t.refs.at(0)["a"];
+    (void)t.list(c, "a");
+    c.set_database(simulation::database_state::down);
+
+    auto by_name = c[0].system().ask<Ask>(logs["a"], 1);
+    entity.tell(Tell{2});
+    auto with_key = c[0].system().ask<Ask>(entity.once_for("key"), 3);
+    entity.tell(Tell{4});
+    c.run_for(20ms);
+    c.heal();
+    c.run_for(10s);
+
+    CHECK(by_name.get() == 1);
+    CHECK(with_key.get() == 3);
+    CHECK(t.list(c, "a") == Numbers{1, 2, 3, 4});
+  });
+}
+
+// Sends 300 asks without waiting for their replies, and calls `disturb` in between.
+void check_order_of_asks(log_cluster& t, const std::function<void(simulation::cluster&)>& disturb,
+                         bool may_fail = false) {
+  t.run([&](simulation::cluster& c) {
+    const std::uint64_t disturbed_at = 20 + c.below(100);
+    std::vector<casty::future<int>> replies;
+    for (int number = 0; number < 300; ++number) {
+      replies.push_back(c[0].system().ask<Ask>(logs[std::to_string(number % 3)], number));
+      c.run_for(std::chrono::microseconds(c.below(c.below(10) == 0 ? 200'000 : 500)));
+      if (replies.size() == disturbed_at) {
+        disturb(c);
+      }
+    }
+
+    const auto succeeds = [](casty::future<int>& each) { return each.wait().has_value(); };
+    const auto successes = std::ranges::count_if(replies, succeeds);
+    std::ptrdiff_t stored = 0;
+    for (const char* const id : {"0", "1", "2"}) {
+      const Numbers all = t.list(c, id);
+      CHECK(std::ranges::adjacent_find(all, std::greater_equal<>()) == all.end());
+      stored += std::ssize(all);
+    }
+    CHECK(stored >= successes);
+    CHECK((may_fail || successes == 300));
+  });
+}
+
+TEST_CASE("sharding/send_order: retries keep the order of concurrent asks") {
+  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+    CAPTURE(seed);
+    log_cluster with_failover("sqlite:events", seed);
+    check_order_of_asks(with_failover, [](simulation::cluster& c) { c[2].kill(); });
+
+    log_cluster with_outage("postgresql://simulated", seed);
+    check_order_of_asks(with_outage, [](simulation::cluster& c) {
+      c.set_database(simulation::database_state::down);
+      c.run_for(std::chrono::microseconds(c.below(20'000)));
+      c.heal();
+    });
+
+    log_cluster with_full_mailbox("postgresql://simulated", seed);
+    with_full_mailbox.hosted.mailbox = {.capacity = 2};
+    check_order_of_asks(with_full_mailbox, [](simulation::cluster& /*c*/) {}, true);
+  }
+}
+
 TEST_CASE("sharding/send_order: a tell waits only for its sender's asks to the same entity") {
   log_cluster t("postgresql://simulated");
   t.hosted.num_shards = 1;

@@ -13,6 +13,8 @@
 #include "casty/cluster.hpp"
 #include "casty/persistence.hpp"
 #include "casty/simulation.hpp"
+#include "support/accepted_work.hpp"
+#include "support/seed_search.hpp"
 
 namespace {
 
@@ -191,6 +193,10 @@ TEST_CASE("sharding/shard_finishing: tells that no owner can take are counted") 
 
     CHECK_FALSE(nodes[0].system().terminate());
   });
+}
+
+TEST_CASE("sharding/shard_finishing: each accepted message is handled or counted, for many seeds") {
+  support::explore(support::run_accepted_work, "a counted loss");
 }
 
 TEST_CASE("persistence/entity: a delivery whose handler returns an error is retried") {

@@ -1,6 +1,5 @@
 /// @file
-/// `pending_send`: sends a message to a mailbox with backpressure, and waits while the mailbox is
-/// full.
+/// `pending_send`: sends a message, and waits until the mailbox of its receiver has taken it.
 ///
 /// The runtime defines the functions declared here.
 #pragma once
@@ -48,21 +47,32 @@ struct permit_guard {
   bool is_urgent;
 };
 
+// The kind of actor to which the envelope of a send is addressed.
+enum class send_target : std::uint8_t { actor, shard, entity };
+
+// Posts the message, unless its sender must wait.
+[[nodiscard]] bool try_send(envelope* message, send_target target) noexcept;
 // Functions for a sender that is the currently running actor.
-[[nodiscard]] ask_state* block_until_permit(envelope* message, std::coroutine_handle<> waiting);
+[[nodiscard]] ask_state* block_until_permit(envelope* message, send_target target,
+                                            std::coroutine_handle<> waiting);
 void end_blocked_send(ask_state* offered) noexcept;
-// Like `end_blocked_send`, but throws if the send has failed because it closed a cycle.
+// Like `end_blocked_send`, but throws if the send has failed.
 void finish_blocked_send(ask_state* offered);
+void finish_guest_send(const guest_wait& wait);
 // The result of a send that need not wait: dead_target if the receiver has stopped.
 [[nodiscard]] errc refusal_of_stopped(const actor_handle& to) noexcept;
 // For senders that are not actors. Calls `then` once: with `errc{}` when the message is in the
 // mailbox, otherwise with the error. An exception from `then` is logged. Returns the argument for a
 // `waiting_send`.
-[[nodiscard]] ask_state* block_until_permit(envelope* message, void* callback,
+[[nodiscard]] ask_state* block_until_permit(envelope* message, send_target target, void* callback,
                                             void (*then)(void* callback, errc failure));
 // For any coroutine; `promise` is null for a guest. Sets either `blocked` or `slot`.
-void await_permit(envelope* message, std::coroutine_handle<> waiting, task_promise_base* promise,
-                  ask_state*& blocked, guest_slot& slot);
+void await_permit(envelope* message, send_target target, std::coroutine_handle<> waiting,
+                  task_promise_base* promise, ask_state*& blocked, guest_slot& slot);
+// For the actor behind the ref of a singleton. If its current message is that of a send, the
+// message that `tell` sends to the shard continues that send.
+void forward_to_shard(const void* payload, const actor_handle& shard, void* argument,
+                      void (*tell)(void* argument));
 
 }  // namespace detail
 
@@ -94,25 +104,31 @@ class waiting_send {
   detail::actor_handle to_;
 };
 
-/// A message that waits for capacity in a mailbox with backpressure: the result of `ref.send`.
-/// Coroutines await it; other code calls `then`.
+/// A message that waits for capacity in a mailbox: the result of `ref.send`. Coroutines await it;
+/// other code calls `then`. After the wait, no full mailbox drops the message.
 ///
 /// The message is sent when the wait ends, even if the sender has stopped or restarted meanwhile.
 /// If the `pending_send` is destroyed before it was awaited, the message is not sent. If the
 /// receiver stops during the wait, the message becomes a dead letter.
 ///
+/// A send to an entity, or to an actor on another node, has the time limit of an ask.
+///
 /// @throws  `co_await` throws `casty::error` with mailbox_full if the send would wait forever: the
 ///          receiver is the sender, or waits for room in the sender's mailbox, also through others.
+///          A send with a time limit can fail like an ask. After timeout or unavailable, the
+///          message may still arrive.
 /// @thread  Any. A coroutine resumes where it would after a `future`.
 class [[nodiscard]] pending_send {
  public:
   // For the runtime.
-  pending_send(const detail::actor_handle& to, detail::envelope* message) noexcept
-      : to_(to), message_(message) {}
+  pending_send(const detail::actor_handle& to, detail::envelope* message,
+               detail::send_target target = detail::send_target::actor) noexcept
+      : to_(to), message_(message), target_(target) {}
   pending_send(pending_send&& other) noexcept
       : to_(other.to_),
         message_(std::exchange(other.message_, nullptr)),
-        blocked_(std::exchange(other.blocked_, nullptr)) {}
+        blocked_(std::exchange(other.blocked_, nullptr)),
+        target_(other.target_) {}
   pending_send& operator=(pending_send&&) = delete;
   ~pending_send() {
     if (blocked_ != nullptr) {
@@ -127,39 +143,39 @@ class [[nodiscard]] pending_send {
   }
 
   [[nodiscard]] bool await_ready() noexcept {
-    if ((to_.table & detail::may_be_full) != 0) {
-      if (!detail::try_acquire_permit(to_, message_->operations->is_urgent)) {
-        return false;
-      }
-      message_->flags = detail::envelope::has_permit;
+    if (!detail::try_send(message_, target_)) {
+      return false;
     }
-    detail::post(std::exchange(message_, nullptr));
+    message_ = nullptr;
     return true;
   }
   void await_suspend(std::coroutine_handle<> waiting) {
-    detail::await_permit(std::exchange(message_, nullptr), waiting, nullptr, blocked_, guest_);
+    detail::await_permit(std::exchange(message_, nullptr), target_, waiting, nullptr, blocked_,
+                         guest_);
   }
   template <class Value>
   void await_suspend(detail::task_handle<Value> waiting) {
-    detail::await_permit(std::exchange(message_, nullptr), waiting, &waiting.promise(), blocked_,
-                         guest_);
+    detail::await_permit(std::exchange(message_, nullptr), target_, waiting, &waiting.promise(),
+                         blocked_, guest_);
   }
   void await_resume() {
     if (blocked_ != nullptr) {
       detail::finish_blocked_send(std::exchange(blocked_, nullptr));
+    } else if (guest_.wait != nullptr) {
+      detail::finish_guest_send(*guest_.wait);
     }
   }
 
-  /// Calls `callback(errc)` once: with `errc{}` when the message is sent, or with `dead_target` if
-  /// the receiver has stopped, before the send or during the wait. Like a `tell`, a sent message
-  /// can still become a dead letter. If there is capacity, the calling thread runs the callback
-  /// immediately, and its exceptions propagate. Otherwise the thread that ends the wait runs it,
-  /// and exceptions are logged.
+  /// Calls `callback(errc)` once: with `errc{}` when the message is sent, with `dead_target` if the
+  /// receiver has stopped, or with another failure. A sent message becomes a dead letter if its
+  /// receiver stops. If the send need not wait, the calling thread runs the callback immediately,
+  /// and its exceptions propagate. Otherwise the thread that ends the wait runs it, and exceptions
+  /// are logged.
   template <class Callback>
   void then(Callback callback) && {
     (void)std::move(*this).then_cancellable(std::move(callback));
   }
-  /// Like `then`, but returns an object with which you can cancel the wait.
+  /// Like `then`, but returns an object with which you can cancel a wait without a time limit.
   template <class Callback>
   [[nodiscard]] waiting_send then_cancellable(Callback callback) && {
     if (const errc refusal = detail::refusal_of_stopped(to_); await_ready()) {
@@ -175,7 +191,7 @@ class [[nodiscard]] pending_send {
       stored->~Callback();
       call(failure);
     };
-    return waiting_send(detail::block_until_permit(std::exchange(message_, nullptr),
+    return waiting_send(detail::block_until_permit(std::exchange(message_, nullptr), target_,
                                                    std::exchange(guard.block, nullptr), call_once),
                         to_);
   }
@@ -185,6 +201,7 @@ class [[nodiscard]] pending_send {
   detail::envelope* message_;
   detail::ask_state* blocked_ = nullptr;
   detail::guest_slot guest_;
+  detail::send_target target_;
 };
 
 template <>

@@ -58,7 +58,7 @@ using projection_factory = shared_function<untyped_projection(std::uint32_t part
 
 /// See `sharded_ref::project`.
 void start_projection(const shard_actors& shards, std::string_view name,
-                      const projection_factory& factory, dispatcher threads);
+                      const projection_factory& factory, dispatcher threads, bool handles_erasures);
 
 template <class OnEvent>
 [[nodiscard]] untyped_projection without_types(shard_projection<OnEvent> typed) {
@@ -90,7 +90,8 @@ void sharded_ref<Protocol>::project(std::string_view name, Factory factory,
   const detail::projection_factory untyped([make = std::move(factory)](std::uint32_t part) {
     return detail::without_types(make(part));
   });
-  detail::start_projection(shards_, name, untyped, threads);
+  using events = typename decltype(std::declval<const Factory&>()(0U).on_event)::protocol;
+  detail::start_projection(shards_, name, untyped, threads, accepts<events, entity_erased>);
 }
 
 }  // namespace casty

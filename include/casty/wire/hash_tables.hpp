@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <memory>
+#include <type_traits>
 #include <unordered_map>
 #include <unordered_set>
 #include <utility>
@@ -17,6 +18,7 @@
 
 #include "casty/wire/bytes.hpp"
 #include "casty/wire/detail/sorted_tables.hpp"
+#include "casty/wire/detail/table_layouts.hpp"
 #include "casty/wire/elements.hpp"
 
 namespace casty::wire {
@@ -149,6 +151,8 @@ template <class Archive, class Table>
 void save_table(Archive& archive, const Table& table) {
   if (!archive.value().is_stored) {
     detail::check_collisions(table);
+  } else if (table_layouts* const layouts = table_layouts::current()) {
+    layouts->add_encoded(table.size(), table.bucket_count());
   }
   if (sorted_tables* const sorter = sorted_tables::current();
       sorter != nullptr && table.size() > 1) {
@@ -158,10 +162,39 @@ void save_table(Archive& archive, const Table& table) {
   }
 }
 
+// The result of an insertion has a flag only if the keys are unique.
+template <class Table, class Inserted>
+[[nodiscard]] typename Table::iterator position_of(const Inserted& inserted) noexcept {
+  if constexpr (std::is_same_v<Inserted, typename Table::iterator>) {
+    return inserted;
+  } else {
+    return inserted.first;
+  }
+}
+
+// libstdc++ and libc++ put a new element before the others of its bucket, and a new bucket before
+// all others. The elements keep their addresses.
+template <class Table>
+void restore_order(Table& table, const std::vector<const typename Table::key_type*>& keys,
+                   std::size_t bucket_count) {
+  Table ordered(0, table.hash_function(), table.key_eq(), table.get_allocator());
+  if (const std::size_t count = bucket_count != 0 ? bucket_count : table.bucket_count();
+      count > 1) {
+    ordered.rehash(count);
+  }
+  for (auto key = keys.rbegin(); key != keys.rend(); ++key) {
+    ordered.insert(table.extract(**key));
+  }
+  table.swap(ordered);
+}
+
 template <class Archive, class Table>
 void load_table(Archive& archive, Table& table) {
   table.clear();
   const bool has_limits = !archive.value().is_stored;
+  table_layouts* const layouts = has_limits ? nullptr : table_layouts::current();
+  const std::size_t bucket_count = layouts == nullptr ? 0 : layouts->take_bucket_count();
+  std::vector<const typename Table::key_type*> keys;
   const std::size_t count = byte_reader(archive.bytes()).read_count();
   collision_budget budget{free_collisions + collisions_a_key_max * count};
   wire::load_each(archive, [&] {
@@ -174,10 +207,15 @@ void load_table(Archive& archive, Table& table) {
     if (has_limits) {
       detail::limit_collisions(archive.bytes(), table, key, budget);
     }
+    typename Table::iterator added;
     if constexpr (requires { typename Table::mapped_type; }) {
-      table.emplace(std::move(key), maker<typename Table::mapped_type>::make(archive));
+      added = detail::position_of<Table>(
+          table.emplace(std::move(key), maker<typename Table::mapped_type>::make(archive)));
     } else {
-      table.insert(std::move(key));
+      added = detail::position_of<Table>(table.insert(std::move(key)));
+    }
+    if (layouts != nullptr && table.size() != size) {
+      keys.push_back(std::addressof(detail::key_of<Table>(*added)));
     }
     if (has_limits && table.size() == size) {
       archive.bytes().throw_bad("a hash table repeats a key");
@@ -188,6 +226,9 @@ void load_table(Archive& archive, Table& table) {
       }
     }
   });
+  if (layouts != nullptr) {
+    detail::restore_order(table, keys, bucket_count);
+  }
   // The last growth of the table may have moved earlier keys into one bucket.
   while (has_limits && table.size() > bucket_keys_max && detail::has_long_bucket(table)) {
     detail::add_buckets(archive.bytes(), table);

@@ -22,6 +22,8 @@ class request_records {
 
   /// Answers a request that was applied before, and fails one whose sender does not wait any more.
   /// False for a new request.
+  ///
+  /// The requests of a failed write come again. So after a recovery, later ones must wait for them.
   [[nodiscard]] bool settle(const request_scope& request, const void* message,
                             const fencing_token& token, const epoch_floors& floors);
   /// Returns the record for the journal.
@@ -39,6 +41,7 @@ class request_records {
   struct sender {
     std::uint64_t open_from = 0;
     std::map<std::uint64_t, reply> replies = {};
+    bool is_in_order = false;  // its oldest open request has come since the last recovery
   };
 
   void drop_removed(const fencing_token& token);

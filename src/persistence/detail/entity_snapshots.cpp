@@ -11,6 +11,7 @@
 #include "persistence/entities/rebuilt_snapshot.hpp"
 #include "persistence/entities/snapshot_cache.hpp"
 #include "persistence/entities/snapshot_checks.hpp"
+#include "persistence/entities/state_copies.hpp"
 #include "persistence/entities/stored_names.hpp"
 #include "persistence/entities/unproven_states.hpp"
 #include "persistence/messages/message_format.hpp"
@@ -93,6 +94,19 @@ std::optional<stored_type> cache_label_of(const entity_base& entity) {
              : std::nullopt;
 }
 
+// The walk may be busy with a long replay, and the requests of the entity must not wait for that.
+task<bool> admits_cache(cell* entity, const wake_host* shard) {
+  if (shard->admits_cache()) {
+    co_return true;
+  }
+  ask_state* const ask = open_ask_for<bool>(entity);
+  auto admitted = ask_access::make<pending<bool>>(ask);
+  shard->await_cache(reply_access::make<bool>(ask));
+  auto waiting = std::move(admitted).within(duration::seconds(1)).outcome();
+  const result<bool> reply = co_await waiting;
+  co_return reply.value_or(false);
+}
+
 // False if a readable snapshot differs only by the compiler or the standard library of its writer.
 bool lacks_fields(const wire::type_label& snapshot, const wire::type_label& state) {
   return snapshot.version != state.version ||
@@ -173,15 +187,20 @@ task<void> entity_snapshots::begin_with(entity_base& entity, entity_log& log,
                                         stored_snapshot& newest) {
   const entity_kind* const kind = entity.instance() ? entity.instance()->kind.get() : nullptr;
   const std::optional<stored_type> own = cache_label_of(entity);
-  const std::optional<stored_type> cached = state_in_cache(newest.state.type);
-  set_size(entity, newest.state);
   if (std::optional<stored_snapshot> rebuilt =
           kind == nullptr || kind->rebuilt == nullptr
               ? std::nullopt
               : kind->rebuilt->in_place_of(newest, log.id(), log.admitted().epoch)) {
     is_rebuilt_ = true;
     newest = *std::move(rebuilt);
-  } else if (own && cached && is_same_cache(newest.state.type, *own)) {
+  }
+  std::vector<std::uint64_t> bucket_counts;
+  if (own) {
+    bucket_counts = take_bucket_counts(newest.state, *own);
+  }
+  const std::optional<stored_type> cached = state_in_cache(newest.state.type);
+  set_size(entity, newest.state);
+  if (own && cached && is_same_cache(newest.state.type, *own)) {
     newest.state.type = *cached;
   } else if (!is_erased_event(newest.state)) {
     if (cached || !entity.snapshots().deletes_events) {
@@ -199,7 +218,7 @@ task<void> entity_snapshots::begin_with(entity_base& entity, entity_log& log,
       warn_of_permanent_snapshot(entity, log);
     }
   }
-  auto loading = load(entity, log, newest);
+  auto loading = load(entity, log, newest, std::move(bucket_counts));
   co_await loading;
 }
 
@@ -214,7 +233,7 @@ bool entity_snapshots::load_provisionally(entity_base& entity, entity_log& log,
   const stored_type label = snapshot.state.type;
   try {
     snapshot.state.type = state_in_cache(label).value_or(label);
-    entity.codec()->load(entity.state(), snapshot, log.id());
+    decode_with_tables(*entity.codec(), entity.state(), snapshot, {}, log.id());
   } catch (...) {
     snapshot.state.type = label;
     entity.reset_state();  // it may be partly assigned
@@ -231,7 +250,8 @@ bool entity_snapshots::load_provisionally(entity_base& entity, entity_log& log,
 // A snapshot with an outdated schema is ignored if all events still exist. Throws
 // `unreadable_snapshot` if decoding fails for another reason.
 task<void> entity_snapshots::load(entity_base& entity, entity_log& log,
-                                  const stored_snapshot& snapshot) {
+                                  const stored_snapshot& snapshot,
+                                  std::vector<std::uint64_t> bucket_counts) {
   if (is_erased_event(snapshot.state)) {
     log.continue_after(snapshot.sequence - 1);  // the replay begins with that event
     co_return;
@@ -257,7 +277,7 @@ task<void> entity_snapshots::load(entity_base& entity, entity_log& log,
   std::string_view lost;
   try {
     const wire::detail::lost_fields_watch watch;
-    codec.load(entity.state(), snapshot, outdated.entity);
+    decode_with_tables(codec, entity.state(), snapshot, std::move(bucket_counts), outdated.entity);
     lost = watch.found();
   } catch (const error& failure) {
     if (is_outdated && failure.code() == errc::schema_mismatch) {
@@ -355,18 +375,27 @@ void entity_snapshots::erased(std::uint64_t sequence) noexcept {
 task<errc> entity_snapshots::save(entity_base& entity, entity_log& log, std::uint64_t sequence) {
   const std::uint32_t keep = std::max(entity.snapshots().keep, 1U);
   check_unversioned_history(entity, log);
-  const auto encode = [&] {
-    stored_snapshot made{sequence, entity.codec()->save(entity.state())};
-    set_size(entity, made.state);
-    check_state_size(entity, log, made.state.bytes.size());
-    if (const std::optional<stored_type> cache = cache_label_of(entity); cache && !is_explicit_) {
-      made.state.type =
-          is_provisional_ ? entity.instance()->kind->provisional_cache.value_or(*cache) : *cache;
-      if (const wake_host* const shard = log.wakes()) {
-        shard->note_cache();
-      }
+  const std::optional<stored_type> cache = is_explicit_ ? std::nullopt : cache_label_of(entity);
+  if (const wake_host* const shard = log.wakes(); cache && shard != nullptr) {
+    auto admitting = admits_cache(log.actor(), shard);
+    if (const bool is_admitted = co_await admitting; !is_admitted || log.is_frozen()) {
+      last_ = log.sequence();
+      co_return errc::would_block;
     }
-    return made;
+  }
+  std::optional<stored_snapshot> without_buckets;
+  const auto encode = [&] {
+    encoded_state state = encode_with_tables(*entity.codec(), entity.state());
+    set_size(entity, state.value);
+    check_state_size(entity, log, state.value.bytes.size());
+    if (cache && is_provisional_) {
+      state.value.type = entity.instance()->kind->provisional_cache.value_or(*cache);
+    } else if (cache) {
+      return stored_snapshot{sequence, as_cache(std::move(state), *cache)};
+    } else if (!state.bucket_counts.empty()) {
+      without_buckets = {sequence, state.value};
+    }
+    return stored_snapshot{sequence, std::move(state.value)};
   };
   auto saving = log.save_snapshot(encode, keep).outcome();
   result<journal_status> reply = co_await saving;
@@ -377,10 +406,20 @@ task<errc> entity_snapshots::save(entity_base& entity, entity_log& log, std::uin
     co_return status.failure;
   }
   last_ = log.sequence();
-  if ((!kept_.empty() && kept_.front() == initial_state_only) ||
-      !entity.snapshots().deletes_events) {
-    co_return errc{};
+  // Release 0.7 must be able to read this snapshot, so it has no bucket counts. The entity goes on
+  // with the tables that a restart would give it.
+  if (without_buckets) {
+    decode_with_tables(*entity.codec(), entity.state(), *without_buckets, {}, log.id());
   }
+  if (entity.snapshots().deletes_events && (kept_.empty() || kept_.front() != initial_state_only)) {
+    co_await delete_old_events(entity, log, sequence);
+  }
+  co_return errc{};
+}
+
+task<void> entity_snapshots::delete_old_events(const entity_base& entity, entity_log& log,
+                                               std::uint64_t sequence) {
+  const std::uint32_t keep = std::max(entity.snapshots().keep, 1U);
   // A recovery finds only the newest snapshot, which is enough to count two.
   const bool needs_list = keep > 2;
   if (needs_list && kept_.size() == 1) {
@@ -394,7 +433,6 @@ task<errc> entity_snapshots::save(entity_base& entity, entity_log& log, std::uin
   if (kept_.size() == keep) {
     log.delete_events(kept_.front());
   }
-  co_return errc{};
 }
 
 // A list that does not end with the snapshot of the recovery is outdated.

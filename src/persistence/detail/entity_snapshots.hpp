@@ -83,7 +83,11 @@ class entity_snapshots {
   [[nodiscard]] bool load_provisionally(entity_base& entity, entity_log& log,
                                         stored_snapshot& snapshot);
   [[nodiscard]] task<void> load(entity_base& entity, entity_log& log,
-                                const stored_snapshot& snapshot);
+                                const stored_snapshot& snapshot,
+                                std::vector<std::uint64_t> bucket_counts);
+  /// For a snapshot that has been saved.
+  [[nodiscard]] task<void> delete_old_events(const entity_base& entity, entity_log& log,
+                                             std::uint64_t sequence);
   /// Adds the snapshots of earlier incarnations to `kept_`.
   [[nodiscard]] task<void> load_list(const entity_log& log);
 

@@ -12,6 +12,7 @@
 #include "casty/persistence/detail/lost_fields_log.hpp"
 #include "core/check.hpp"
 #include "persistence/current_failure.hpp"
+#include "persistence/entities/snapshot_cache.hpp"
 #include "persistence/entities/snapshot_checks.hpp"
 #include "persistence/entities/stored_names.hpp"
 #include "runtime/messaging/identified_requests.hpp"
@@ -400,7 +401,13 @@ task<errc> entity_state::save_rebuilt() {
     co_return errc::would_block;
   }
   auto saving = save_snapshot();
-  co_return co_await saving;
+  if (const errc failure = co_await saving; failure != errc::too_large) {
+    co_return failure;
+  }
+  // The state has grown beyond the limit since the wrong snapshot, which must not stay in use.
+  stored_snapshot blank{log_.sequence(), discarded_cache()};
+  co_await log_.replace_snapshots(std::move(blank), "discarding a snapshot");
+  co_return errc{};
 }
 
 // Each step can be repeated, and does no harm if it arrives late. Deleting all snapshots could hit

@@ -105,10 +105,16 @@ bool request_records::settle(const request_scope& request, const void* message,
   if (!senders_.contains(id.sender)) {
     drop_removed(token);
   }
-  const sender& known = update(id);
+  sender& known = update(id);
+  known.is_in_order = known.is_in_order || id.number == id.open_from;
   const auto applied = known.replies.find(id.number);
   if (id.number >= known.open_from && applied == known.replies.end()) {
-    return false;
+    const ask_state* const early =
+        known.is_in_order ? nullptr : request.operations().ask_of(message);
+    if (early != nullptr) {
+      fail_ask(early, errc::unavailable, {failure_cause::out_of_order}, {});
+    }
+    return early != nullptr;
   }
   if (applied == known.replies.end()) {
     refuse_number(request, message, failure_cause::stale_attempt);

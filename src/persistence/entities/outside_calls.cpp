@@ -69,10 +69,12 @@ stored_message outside_call::unanswered() const {
   return own_performer().unanswered_of(stored_.call, reminder_key_.substr(call_prefix.size()));
 }
 
-// After the time limit, firings only repeat the request for the outcome.
-wall_ms outside_call::next_time(wall_ms now) const {
+// After the time limit, firings only repeat the request for the outcome. The first owner of a shard
+// may hand it on at once, and so lose its offer. So the pauses begin anew with each owner.
+wall_ms outside_call::next_time(const entity_waker& waker, wall_ms now) const {
   const bool is_over = now >= last_reply_at();
-  const wall_ms age = now - (is_over ? last_reply_at() : stored_.began);
+  const wall_ms owned_since = waker.shard() == nullptr ? 0 : waker.shard()->owned_since();
+  const wall_ms age = now - std::max(is_over ? last_reply_at() : stored_.began, owned_since);
   wall_ms pause = std::clamp(age, call_pause_min, call_pause_max);
   pause -= static_cast<wall_ms>(system_of(actor_)->platform.random->next() %
                                 static_cast<std::uint64_t>(pause / 5));
@@ -107,7 +109,7 @@ void offer_again(entity_state& state, const stored_reminder& open) {
   entity_messages& messages = state.messages();
   const outside_call call(state.entity(), open);
   const wall_ms now = messages.waker().now();
-  const wall_ms next_time = call.next_time(now);
+  const wall_ms next_time = call.next_time(messages.waker(), now);
   messages.add_action(call.offer(now, next_time, false));
   stage_next_time(messages, open, next_time);
   if (call.has_own_runner() && messages.waker().shard() != nullptr) {
@@ -138,7 +140,7 @@ std::string begin_call(entity_base& entity, stored_message&& call,
   std::string key = new_call_key(system, entity.instance()->name, now);
   const std::string reminder_key = std::string(call_prefix) + key;
   const outside_call begun(entity, reminder_key, {std::move(call), now, deadline});
-  const wall_ms next_time = begun.next_time(now);
+  const wall_ms next_time = begun.next_time(draft.waker(), now);
   if (!draft.waker().is_paused()) {  // otherwise its reminder makes the first offer
     add_after_commit(draft, begun.offer(now, next_time, true));
   }

@@ -12,6 +12,7 @@
 #include "casty/persistence/detail/entity_kind.hpp"
 #include "persistence/detail/command_batch.hpp"
 #include "persistence/entities/call_runner.hpp"
+#include "persistence/messages/entity_waker.hpp"
 
 namespace casty::detail {
 
@@ -34,7 +35,7 @@ class outside_call {
   /// @throws  `casty::error` if the program cannot read the call.
   [[nodiscard]] stored_message unanswered() const;
   /// The time of the next firing. It has a random part.
-  [[nodiscard]] wall_ms next_time(wall_ms now) const;
+  [[nodiscard]] wall_ms next_time(const entity_waker& waker, wall_ms now) const;
   /// Returns the action that offers the call, which must follow a commit.
   ///
   /// @throws  Like `unanswered`.

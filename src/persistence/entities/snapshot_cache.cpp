@@ -12,10 +12,17 @@
 #include "casty/wire/detail/sorted_tables.hpp"
 #include "persistence/derived_snapshots.hpp"
 #include "persistence/entities/loaded_code.hpp"
+#include "wire/fixed_name.hpp"
 #include "wire/form_tree.hpp"
 #include "wire/label_marks.hpp"
 
 namespace casty::detail {
+
+struct no_state {
+  static constexpr fixed_name stored_name{"casty.no_state"};
+
+  bool is_blank = true;
+};
 
 namespace {
 
@@ -114,6 +121,17 @@ bool is_same_cache(const stored_type& snapshot, const stored_type& own) {
 stored_type provisional_label(const stored_type& cache) {
   return label_with_hash(state_in_cache(cache).value_or(cache).label(),
                          std::string("provisional ").append(without_mark(cache).label().name));
+}
+
+stored_type derived_label(const stored_type& cache, const stored_type& content) {
+  return label_with_hash(content.label(),
+                         std::string(cache.label().name).append(cache.label().description));
+}
+
+stored_value discarded_cache() {
+  stored_value made = stored_value::of(no_state{});
+  made.type = label_with_hash(made.type.label(), "");
+  return made;
 }
 
 std::optional<stored_type> state_in_cache(const stored_type& snapshot) {

@@ -35,6 +35,11 @@ struct state_hash {
 [[nodiscard]] stored_type cache_label(const entity_code& code, const handler_versions& versions);
 /// A further label, which no program accepts as current.
 [[nodiscard]] stored_type provisional_label(const stored_type& cache);
+/// The label of a cache that only programs with the label `cache` accept, and whose bytes are a
+/// `content`.
+[[nodiscard]] stored_type derived_label(const stored_type& cache, const stored_type& content);
+/// A cache that each program discards.
+[[nodiscard]] stored_value discarded_cache();
 /// The label of the state in a cache of any program. Empty for another snapshot.
 [[nodiscard]] std::optional<stored_type> state_in_cache(const stored_type& snapshot);
 /// The label of the caches of an entity of `event_sourced`.

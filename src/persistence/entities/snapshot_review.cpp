@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "persistence/entities/snapshot_cache.hpp"
+#include "persistence/entities/state_copies.hpp"
 #include "persistence/journal_calls.hpp"
 #include "persistence/messages/message_format.hpp"
 
@@ -45,7 +46,7 @@ std::optional<state_hash> hash_of_snapshot(const replay_source& source,
   try {
     const std::shared_ptr<entity_base> spare =
         source.instance.kind->code->make_spare(source.instance, source.reader);
-    codec_of(source).load(spare->state(), snapshot, source.instance.name);
+    decode_with_tables(codec_of(source), spare->state(), snapshot, {}, source.instance.name);
     return hash_of_state(codec_of(source), spare->state());
   } catch (...) {
     return std::nullopt;
@@ -105,8 +106,13 @@ task<reviewed_snapshot> with_replacement(const replay_source* source, spare_repl
       co_return without_state(*replay);
     }
   }
-  std::optional<stored_snapshot> made = encoded(*source, *replay);
-  co_return made ? reviewed_snapshot{finding, std::move(made)} : reviewed_snapshot();
+  const std::optional<stored_type>& cache = source->instance.kind->cache;
+  if (!cache || !encoded(*source, *replay)) {
+    co_return reviewed_snapshot();
+  }
+  encoded_state state = encode_with_tables(codec_of(*source), replay->state());
+  co_return reviewed_snapshot{
+      finding, stored_snapshot{replay->sequence(), as_cache(std::move(state), *cache)}};
 }
 
 // `first` differs from the snapshot. That proves nothing unless a second replay agrees. That one
@@ -145,6 +151,9 @@ task<reviewed_snapshot> review_snapshot(const replay_source* source) {
   auto replaying = replay.continue_to(stored->sequence);
   if (const bool has_state = co_await replaying; !has_state) {
     co_return without_state(replay);
+  }
+  if (kind.cache) {
+    (void)take_bucket_counts(stored->state, *kind.cache);
   }
   if (!kind.cache || !is_same_cache(stored->state.type, *kind.cache)) {
     auto replacing = with_replacement(source, &replay, snapshot_finding::discarded);

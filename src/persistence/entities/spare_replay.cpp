@@ -33,7 +33,9 @@ pending<event_page> begin_step(const replay_source& source, std::uint64_t previo
 
 spare_replay::spare_replay(const replay_source& source)
     : source_(&source),
-      entity_(source.instance.kind->code->make_spare(source.instance, source.reader)) {}
+      entity_(source.instance.kind->code->make_spare(source.instance, source.reader)) {
+  entity_->reset_state();
+}
 
 task<bool> spare_replay::continue_to(std::uint64_t last) {
   while (sequence_ < last) {
@@ -56,13 +58,7 @@ task<bool> spare_replay::continue_to(std::uint64_t last) {
 }
 
 bool spare_replay::reload() {
-  const state_codec& codec = *entity_->codec();
-  try {
-    codec.load(entity_->state(), {sequence_, codec.save(entity_->state())}, source_->instance.name);
-    return true;
-  } catch (...) {
-    return false;
-  }
+  return reload_state(*entity_->codec(), entity_->state(), source_->instance.name);
 }
 
 bool spare_replay::apply(const event_page& page, std::uint64_t last) {

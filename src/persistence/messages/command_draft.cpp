@@ -166,7 +166,7 @@ void add_after_commit(command_draft& draft, shared_function<void()> action) {
 }
 
 void erase_with_commit(command_draft& draft) {
-  draft.waker().check_wake_ups();
+  draft.waker().check_erasure();
   draft.erase(0);
 }
 

@@ -34,6 +34,10 @@ class list_waker final : public entity_waker {
   }
 
   void check_wake_ups() const override { list_->check_journal(log().named_journal()); }
+  void check_erasure() const override {
+    check_wake_ups();
+    list_->check_projections();
+  }
   void check_outbox() const override {
     check_wake_ups();
     if (may_lose_commits()) {

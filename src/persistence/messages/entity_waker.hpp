@@ -51,6 +51,7 @@ class entity_waker {
 
   // These two throw `casty::error` with bad_argument if the entity cannot use the feature.
   virtual void check_wake_ups() const {}
+  virtual void check_erasure() const {}
   virtual void check_outbox() const = 0;
   [[nodiscard]] virtual bool may_lose_commits() const noexcept { return false; }
 

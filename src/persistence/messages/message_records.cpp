@@ -7,8 +7,15 @@ namespace casty::detail {
 void message_records::end_reminder(const std::string& key) {
   if (const auto ended = reminders_.extract(key); !ended.empty()) {
     bytes_ -= bytes_of(ended.mapped());
+    by_time_.erase({ended.mapped().fires_at(), key});
   }
   notes_.erase(key);
+}
+
+void message_records::add(const stored_reminder& reminder) {
+  bytes_ += bytes_of(reminder);
+  reminders_.emplace(reminder.key, reminder);
+  by_time_.emplace(reminder.fires_at(), reminder.key);
 }
 
 // Data that release 0.4 has changed may have the note of an earlier reminder with the same key.
@@ -85,6 +92,7 @@ void message_records::set_erasure_id(std::uint64_t id) {
 }
 
 void message_records::check_sums() const noexcept {
+  CASTY_CHECK(by_time_.size() == reminders_.size(), "each reminder has one time");
   CASTY_CHECK(attempts_.size() == lanes_.size(), "each lane has one next attempt");
   CASTY_CHECK(bytes_ == 0 || !reminders_.empty() || !deliveries_.empty(),
               "only reminders and deliveries count as bytes");
@@ -99,8 +107,7 @@ void message_records::apply(const messages_record& record) {
     if (each.key.starts_with(note_prefix)) {
       notes_.emplace(each.key, note_in(each));
     } else {
-      bytes_ += bytes_of(each);
-      reminders_.emplace(each.key, each);
+      add(each);
     }
   }
   for (const std::uint64_t index : record.confirmed) {
@@ -124,6 +131,7 @@ void message_records::erase(std::uint64_t sequence) {
   for (const auto& [key, each] : std::exchange(reminders_, {})) {
     bytes_ -= bytes_of(each);
   }
+  by_time_.clear();
   notes_.clear();
   erased_at_ = sequence;
   last_erased_index_ = deliveries_.empty() ? 0 : deliveries_.rbegin()->first;
@@ -165,12 +173,22 @@ std::size_t message_records::size() const noexcept {
   return count;
 }
 
-wall_ms message_records::earliest_reminder() const noexcept {
-  wall_ms earliest = never_due;
-  for (const auto& [key, each] : reminders_) {
-    earliest = std::min(earliest, fires_at(each));
+// A hold only delays a reminder, so the search ends at the first one without a hold.
+const stored_reminder* message_records::first_reminder() const noexcept {
+  const stored_reminder* first = nullptr;
+  for (const auto& [time, key] : by_time_) {
+    if (first != nullptr && time >= fires_at(*first)) {
+      break;
+    }
+    const stored_reminder& each = reminders_.find(key)->second;
+    first = first == nullptr || fires_at(each) < fires_at(*first) ? &each : first;
   }
-  return earliest;
+  return first;
+}
+
+wall_ms message_records::earliest_reminder() const noexcept {
+  const stored_reminder* const first = first_reminder();
+  return first == nullptr ? never_due : std::min(never_due, fires_at(*first));
 }
 
 bool message_records::is_repetition(const received_mark& received) const {

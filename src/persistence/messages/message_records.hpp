@@ -48,6 +48,8 @@ class message_records {
   [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
   /// The number of reminders, notes, deliveries and marks.
   [[nodiscard]] std::size_t size() const noexcept;
+  /// The reminder that fires first; null if there is none.
+  [[nodiscard]] const stored_reminder* first_reminder() const noexcept;
   [[nodiscard]] wall_ms earliest_reminder() const noexcept;
   [[nodiscard]] bool is_repetition(const received_mark& received) const;
 
@@ -99,6 +101,7 @@ class message_records {
 
   [[nodiscard]] wall_ms held_until(const stored_reminder& reminder) const;
   void end_reminder(const std::string& key);
+  void add(const stored_reminder& reminder);
   void add(const stored_delivery& delivery);
   void remove_delivery(std::uint64_t index, wall_ms now);
   void add(const received_mark& mark);
@@ -106,6 +109,7 @@ class message_records {
   void check_sums() const noexcept;
 
   reminder_table reminders_;
+  std::set<std::pair<wall_ms, std::string>> by_time_;  // their keys, whether held or not
   std::map<std::string, attempt_note> notes_;
   std::map<std::uint64_t, stored_delivery> deliveries_;
   std::map<std::pair<std::string, std::string>, lane> lanes_;

@@ -44,7 +44,7 @@ task<void> take_erasure(entity_state& state, command_batch& batch, const open_ta
     command_draft draft = messages.new_draft();
     draft.erase(erasure.id);
     try {
-      messages.waker().check_wake_ups();
+      messages.waker().check_erasure();
       draft.check();
     } catch (const error& refused) {
       posted.reply_to.tell({refused.code(), std::string(detail_of(refused))});

@@ -278,11 +278,10 @@ task<journal_status> work_turn::apply_outcome(message_readers readers, stored_re
 }
 
 const stored_reminder* work_turn::first_reminder(wall_ms due) const {
-  const auto fires_at = [this](const auto& each) { return records().fires_at(each.second); };
-  const auto first = std::ranges::min_element(records().reminders(), {}, fires_at);
-  const bool is_due = first != records().reminders().end() &&
-                      fires_at(*first) <= std::min(due, waker().now());  // the clock may jump
-  return is_due && !waker().is_paused() ? &first->second : nullptr;
+  const stored_reminder* const first = records().first_reminder();
+  const wall_ms limit = std::min(due, waker().now());  // the clock may jump
+  const bool is_due = first != nullptr && records().fires_at(*first) <= limit;
+  return is_due && !waker().is_paused() ? first : nullptr;
 }
 
 // A reminder that is as slow as its interval is always due, so later ones need another wake-up.

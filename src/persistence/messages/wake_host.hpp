@@ -131,9 +131,15 @@ class wake_host {
   /// The entity has no state any more, and may stop.
   virtual void erased(const actor_handle& entity) const = 0;
 
+  /// @throws  `casty::error` with bad_argument if a projection would overlook an erasure.
+  virtual void check_projections() const = 0;
+
   // For the walk of the type: see snapshot_walk.hpp.
-  /// An entity is about to save a default snapshot.
-  virtual void note_cache() const = 0;
+  /// Whether entities may save default snapshots: the storage of the shard does not claim that
+  /// another program has checked all of them.
+  [[nodiscard]] virtual bool admits_cache() const noexcept = 0;
+  /// Lets the walk bring that about.
+  virtual void await_cache(reply_to<bool> admitted) const = 0;
   /// This entity has started from a discarded snapshot.
   virtual void request_walk(const std::string& id) const = 0;
 

@@ -22,7 +22,22 @@ struct watch_entry {
 };
 
 // Open addressing, because a table with nodes was the largest cost in `bench_terminated`.
-struct watch_table : boost::unordered_flat_map<actor_key, watch_entry, actor_key_hash> {};
+struct watch_table : boost::unordered_flat_map<actor_key, watch_entry, actor_key_hash> {
+  [[nodiscard]] static actor_handle handle_with(const actor_key& key) noexcept {
+    return {const_cast<cell*>(key.actor), key.generation, 0};
+  }
+  void set_stamp(iterator watch, work_stamp stamp) {
+    by_stamp.remove(watch->second.stamp, handle_with(watch->first));
+    watch->second.stamp = stamp & stamp_mask;
+    by_stamp.add(watch->second.stamp, handle_with(watch->first));
+  }
+  void remove(iterator watch) noexcept {
+    by_stamp.remove(watch->second.stamp, handle_with(watch->first));
+    erase(watch);
+  }
+
+  stamped_actors by_stamp;
+};
 
 void watch_table_deleter::operator()(watch_table* table) const noexcept { delete table; }
 
@@ -54,7 +69,7 @@ void remove_watch(cell* watcher, const actor_handle& watched) {
     return;
   }
   post(make_system_message<watch_undone>(system_message::unwatch, watched, found->second.record));
-  watcher->rare->watched->erase(found);
+  watcher->rare->watched->remove(found);
   if (effect_sink* sink = sink_of(worker::current()->system, handle_of(watcher))) {
     sink->on_unwatch(watched);
   }
@@ -106,12 +121,13 @@ void watch(cell* watcher, const actor_handle& target, envelope* end, any_ref* en
   const auto [entry, is_new] =
       watch_table_of(watcher).emplace(actor_key_of(watched), watch_entry{end, record, is_child, 0});
   if (!is_new) {
-    entry->second.stamp = renew_stamp(watcher, work_kind::watch, entry->second.stamp) & stamp_mask;
+    watch_table_of(watcher).set_stamp(entry,
+                                      renew_stamp(watcher, work_kind::watch, entry->second.stamp));
     discard(record);
     return;
   }
   if (watcher->rare->states != nullptr) [[unlikely]] {
-    entry->second.stamp = stamp_new_work(watcher, work_kind::watch) & stamp_mask;
+    watch_table_of(watcher).set_stamp(entry, stamp_new_work(watcher, work_kind::watch));
   }
   if (effect_sink* sink = sink_of(worker::current()->system, handle_of(watcher))) {
     sink->on_watch(watched);
@@ -129,9 +145,7 @@ void unwatch(cell* watcher, const actor_handle& target) {
   }
   remove_watch(watcher, watched);
   if (has_stashed_results(watcher)) {
-    (void)drop_stashed_results(watcher, [&watched](const work_origin& each) {
-      return each.kind == work_kind::watch && each.watched == actor_key_of(watched);
-    });
+    drop_stashed_results(watcher, actor_key_of(watched));
   }
 }
 
@@ -140,9 +154,17 @@ void end_watches(cell* watcher, const ending_work& ending) noexcept {
     return;
   }
   const auto& children = watcher->rare->states->children;
+  const watch_table& table = *watcher->rare->watched;
+  std::vector<actor_handle> candidates = table.by_stamp.since(ending.oldest());
+  if (ending.oldest() == 0) {
+    candidates.clear();
+    for (const auto& [actor, watch] : table) {
+      candidates.push_back(watch_table::handle_with(actor));
+    }
+  }
   std::vector<actor_handle> ended;
-  for (const auto& [actor, watch] : *watcher->rare->watched) {
-    const actor_handle watched{const_cast<cell*>(actor.actor), actor.generation, 0};
+  for (const actor_handle& watched : candidates) {
+    const watch_entry& watch = table.at(actor_key_of(watched));
     const auto child = watch.is_child ? children.find(ref_identity(watched)) : children.end();
     const bool is_kept_child = child != children.end() && !ending.includes(child->second.stamp);
     if (ending.includes_watch(watch.stamp, watch.is_child && !is_kept_child)) {
@@ -214,7 +236,11 @@ void unwatch_all(rare_data& watcher) noexcept {
 // The children stop, so their watch records return by themselves, and are ignored.
 void unwatch_children(cell* watcher) noexcept {
   if (watch_table* table = watcher->rare->watched.get()) {
-    erase_if(*table, [](const auto& each) { return each.second.is_child; });
+    for (auto next = table->begin(); next != table->end();) {
+      if (const auto each = next++; each->second.is_child) {
+        table->remove(each);
+      }
+    }
   }
 }
 
@@ -276,7 +302,7 @@ bool take_watched(cell* actor, const actor_key& ended, const envelope* end) noex
   origin.set(work_kind::watch, found->second.stamp, end);
   origin.watched = ended;
   origin.is_of_child = found->second.is_child;
-  table.erase(found);
+  table.remove(found);
   return true;
 }
 

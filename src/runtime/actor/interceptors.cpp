@@ -9,6 +9,7 @@
 #include "runtime/actor/states.hpp"
 #include "runtime/actor/timers.hpp"
 #include "runtime/messaging/bounded_mailbox.hpp"
+#include "runtime/messaging/send_receipts.hpp"
 #include "runtime/messaging/stashed_results.hpp"
 #include "runtime/services/names.hpp"
 #include "runtime/services/system_services.hpp"

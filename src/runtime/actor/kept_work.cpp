@@ -49,7 +49,7 @@ void work_baseline::keep_new_work(cell* actor, interceptor& layer) const {
     if (counted++ >= rare.children) {
       break;
     }
-    states.children[ref_identity(actor_handle(youngest))].stamp = stamp;
+    (void)states.set_stamp(actor_handle(youngest), stamp);
   }
   for (pipe* each = rare.piped; each != nullptr && each != newest_pipe_; each = each->next) {
     each->stamp = stamp & stamp_mask;

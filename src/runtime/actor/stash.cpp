@@ -18,15 +18,25 @@ namespace {
 // ordinary messages that have no position yet.
 void release_stashed(cell* actor, std::size_t count, envelope_queue* ordinary) noexcept {
   rare_data& rare = *actor->rare;
-  for (; count != 0 && rare.stash_size != 0; --count) {
+  const auto has_restashed = [&] {
+    return rare.front != nullptr && !rare.front->restashed.empty();
+  };
+  // Dropped results leave without counting, also those behind the last message.
+  while (rare.stash_size == 0 ? has_restashed() || !rare.stash.empty() : count != 0) {
+    envelopes_by_position::node_type placed;
+    if (has_restashed()) {
+      placed = rare.front->restashed.extract(rare.front->restashed.begin());
+    }
+    envelope* const entry = placed.empty() ? rare.stash.pop() : placed.mapped();
+    if (!leave_stash(actor, entry)) {
+      continue;
+    }
+    --count;
     --rare.stash_size;
     --worker::current()->stashed;
-    if (rare.front != nullptr && !rare.front->restashed.empty()) {
-      mailbox_front& front = *rare.front;
-      const auto oldest = front.restashed.begin();
-      released_like(front, oldest->second).insert(front.restashed.extract(oldest));
-    } else if (envelope* const entry = rare.stash.pop();
-               ordinary != nullptr && !is_urgent_entry(entry)) {
+    if (!placed.empty()) {
+      released_like(*rare.front, entry).insert(std::move(placed));
+    } else if (ordinary != nullptr && !is_urgent_entry(entry)) {
       ordinary->push(entry);
     } else {
       mailbox_front& front = front_of(actor);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <memory>
+#include <ranges>
 #include <utility>
 #include <vector>
 
@@ -73,10 +74,20 @@ void stop_child(actor_states& states, const actor_handle& handle, actor_states::
 }
 
 void stop_owned_children(actor_states& states, const ending_work& ending) {
-  for (auto& [identity, child] : states.children) {
-    if (ending.includes(child.stamp)) {
+  std::vector<ref_identity> candidates;
+  if (ending.oldest() == 0) {
+    std::ranges::copy(states.children | std::views::keys, std::back_inserter(candidates));
+  } else {
+    for (const actor_handle& each : states.children_by_stamp.since(ending.oldest())) {
+      candidates.emplace_back(each);
+    }
+    std::ranges::sort(candidates, identity_order());  // their addresses depend on chance
+  }
+  for (const ref_identity& each : candidates) {
+    if (const auto found = states.children.find(each);
+        found != states.children.end() && ending.includes(found->second.stamp)) {
       // NOLINTNEXTLINE(performance-no-int-to-ptr): the identity was made from this pointer
-      stop_child(states, {reinterpret_cast<cell*>(identity.address), identity.generation}, child);
+      stop_child(states, {reinterpret_cast<cell*>(each.address), each.generation}, found->second);
     }
   }
 }
@@ -114,10 +125,12 @@ void end_work_of_states(cell* actor, work_stamp first) {
 
 // Runs the newest action that is a part of `ending`. False if there is none.
 bool run_exit_action(actor_states& states, const ending_work& ending) {
-  const auto found = std::ranges::find_if(
-      states.exit_actions.rbegin(), states.exit_actions.rend(),
-      [&ending](const actor_states::exit_action& each) { return ending.includes(each.stamp); });
-  if (found == states.exit_actions.rend()) {
+  const auto found =
+      std::ranges::find_if(states.exit_actions.rbegin(), states.exit_actions.rend(),
+                           [&ending](const actor_states::exit_action& each) {
+                             return each.stamp < ending.oldest() || ending.includes(each.stamp);
+                           });
+  if (found == states.exit_actions.rend() || !ending.includes(found->stamp)) {
     return false;
   }
   const shared_function<void()> action = std::move(found->call);
@@ -237,15 +250,6 @@ void end_work_for_restart(cell* actor, const ending_work& ending) noexcept {
   stop_owned_children(*actor->rare->states, ending);
 }
 
-void drop_stashed_work(cell* actor, const ending_work& ending) noexcept {
-  if (has_stashed_results(actor)) {
-    (void)drop_stashed_results(actor, [&ending](const work_origin& each) {
-      return each.kind == work_kind::watch ? ending.includes_watch(each.stamp, each.is_of_child)
-                                           : ending.includes(each.stamp);
-    });
-  }
-}
-
 std::exception_ptr exit_states_inside(cell* actor, const interceptor* from) noexcept {
   actor_states& states = *actor->rare->states;
   std::exception_ptr failure = run_exit_actions(states, work_inside(actor, from));
@@ -292,10 +296,16 @@ work_stamp stamp_timer(cell* actor, std::string_view name, std::optional<work_st
   return stamp_new_work(actor, work_kind::timer);
 }
 
+actor_states::child& actor_states::set_stamp(const actor_handle& of_child, work_stamp stamp) {
+  child& listed = children[ref_identity(of_child)];
+  children_by_stamp.remove(std::exchange(listed.stamp, stamp), of_child);
+  children_by_stamp.add(stamp, of_child);
+  return listed;
+}
+
 void note_child(cell* parent, const actor_handle& child) {
   actor_states& states = *parent->rare->states;
-  actor_states::child& listed = states.children[ref_identity(child)];
-  listed.stamp = stamp_new_work(parent, work_kind::child);
+  actor_states::child& listed = states.set_stamp(child, stamp_new_work(parent, work_kind::child));
   if ((parent->flags & restarting) != 0) {
     stop_child(states, child, listed);
   }
@@ -310,7 +320,11 @@ work_stamp stamp_of_child(const cell* parent, const actor_handle& child) noexcep
 bool forget_child(cell* parent, const actor_handle& child) noexcept {
   actor_states& states = *parent->rare->states;
   const auto removed = states.children.extract(ref_identity(child));
-  if (removed.empty() || !removed.mapped().is_ending) {
+  if (removed.empty()) {
+    return false;
+  }
+  states.children_by_stamp.remove(removed.mapped().stamp, child);
+  if (!removed.mapped().is_ending) {
     return false;
   }
   CASTY_ASSERT(states.ending_children != 0, "a state counts each child that it has told to stop");

@@ -42,8 +42,6 @@ void note_entered_layer(cell* actor, interceptor& layer);
 [[nodiscard]] ending_work work_inside(const cell* actor, const interceptor* from);
 /// The first step for a restart. It can be repeated.
 void end_work_for_restart(cell* actor, const ending_work& ending) noexcept;
-/// Drops the stashed messages of the work. Also for an actor without states.
-void drop_stashed_work(cell* actor, const ending_work& ending) noexcept;
 /// Runs the exit actions for a restart at `from`. Returns their first exception.
 [[nodiscard]] std::exception_ptr exit_states_inside(cell* actor, const interceptor* from) noexcept;
 /// For a stop: runs the next exit action of the innermost state. False if the state has ended.

@@ -12,6 +12,7 @@
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/limited_log.hpp"
+#include "runtime/messaging/stashed_results.hpp"
 #include "runtime/services/effect_sink.hpp"
 #include "runtime/services/system_services.hpp"
 

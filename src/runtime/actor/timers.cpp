@@ -71,13 +71,6 @@ effect_sink* sink_for(const cell* owner) noexcept {
              : sink_of(worker::current()->system, handle_of(owner));
 }
 
-void drop_stashed_kind(cell* owner, work_kind kind) noexcept {
-  if (has_stashed_results(owner)) {
-    (void)drop_stashed_results(owner,
-                               [kind](const work_origin& each) { return each.kind == kind; });
-  }
-}
-
 // The stamp of the timer that a new one replaces. A timer that fires once has just ended if the
 // handler of its message sets it again.
 std::optional<work_stamp> stamp_of_key(const cell* owner, const std::string& key) noexcept {
@@ -300,7 +293,7 @@ static void drop_keyed_timers(cell* owner) noexcept {
 }
 
 void cancel_keyed_timers(cell* owner) noexcept {
-  drop_stashed_kind(owner, work_kind::timer);
+  drop_stashed_results(owner, work_kind::timer);
   drop_keyed_timers(owner);
 }
 
@@ -367,7 +360,7 @@ static bool has_receive_timeout(const cell* actor) noexcept {
 }
 
 void cancel_receive_timeout(cell* owner) noexcept {
-  drop_stashed_kind(owner, work_kind::receive_timeout);
+  drop_stashed_results(owner, work_kind::receive_timeout);
   if (has_receive_timeout(owner)) {
     owner->rare->is_unchanged = false;
     owner->flags &= static_cast<std::uint16_t>(~idle_timed);

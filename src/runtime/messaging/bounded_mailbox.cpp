@@ -25,14 +25,11 @@ constexpr duration overflow_rest = duration::seconds(10);
 constexpr std::string_view overflow_text =
     "a mailbox is full, its receiver is too slow: further messages become dead letters";
 
-// Gives free permits to blocked senders, in order.
-inline void accept_blocked_sends(worker& worker, cell* actor, bool is_urgent) noexcept {
+// Blocked senders come before routers.
+inline void offer_room(worker& worker, cell* actor, bool is_urgent) noexcept {
   bounded_class& of_kind = actor->rare->bound->class_of(is_urgent);
-  std::list<blocked_send>& blocked = of_kind.blocked_sends;
-  while (!blocked.empty() && reserve(handle_of(actor), is_urgent) == permit_state::reserved) {
-    blocked_send first = std::move(blocked.front());
-    blocked.pop_front();
-    accept_send(worker, first);
+  if (!of_kind.blocked_sends.empty()) [[unlikely]] {
+    accept_blocked_sends(worker, actor, is_urgent);
   }
   if (!of_kind.room_listeners.empty()) [[unlikely]] {
     (void)std::exchange(of_kind.room_listeners, {});
@@ -88,13 +85,9 @@ void unbind_mailbox(worker& worker, cell* actor) noexcept {
   } else {
     end_transit(actor);
   }
-  for (bounded_class* const each : {&bound.urgent, &bound.ordinary}) {
-    while (!each->blocked_sends.empty()) {
-      blocked_send first = std::move(each->blocked_sends.front());
-      each->blocked_sends.pop_front();
-      refuse_send(worker, first, dead_letter_reason::stopped);
-    }
-    (void)std::exchange(each->room_listeners, {});
+  for (const bool is_urgent : {true, false}) {
+    refuse_blocked_sends(worker, actor, is_urgent);
+    (void)std::exchange(bound.class_of(is_urgent).room_listeners, {});
   }
 }
 
@@ -205,7 +198,7 @@ static bool acquire_in_class(worker& worker, cell* actor, envelope* message,
       log_overflow(worker.system, handle_of(actor));
       return false;
     }
-  } else if (bound.class_of(IsUrgent).waiting < bound.capacity) {
+  } else if (bound.class_of(IsUrgent).waiting < bound.capacity || message->is_of_send()) {
     ++bound.class_of(IsUrgent).waiting;
   } else if (bound.overflow == overflow::drop_new) {
     log_overflow(worker.system, handle_of(actor));
@@ -214,8 +207,12 @@ static bool acquire_in_class(worker& worker, cell* actor, envelope* message,
     log_overflow(worker.system, handle_of(actor));
     CASTY_ASSERT(bound.overflow == overflow::drop_oldest, "each overflow policy has a branch");
     envelope_queue& queue = IsUrgent ? front_of(actor).urgent : actor->mail;
-    displaced =
-        queue.take_first([](const envelope* each) { return each->kind == envelope_kind::counted; });
+    displaced = queue.take_first([](const envelope* each) {
+      return each->kind == envelope_kind::counted && !each->is_of_send();
+    });
+    if (displaced == nullptr) {
+      return false;
+    }
   }
   message->kind = envelope_kind::counted;
   return true;
@@ -235,10 +232,11 @@ void release_urgent_permit(worker& worker, cell* actor) noexcept {
   if (bound.record == 0) {
     CASTY_ASSERT(bound.urgent.waiting != 0, "a mailbox counts each of its messages once");
     --bound.urgent.waiting;
+    offer_room(worker, actor, true);
   } else {
     end_current(worker, actor);
     unreserve(handle_of(actor), true);
-    accept_blocked_sends(worker, actor, true);
+    offer_room(worker, actor, true);
   }
 }
 
@@ -247,19 +245,22 @@ void release_permit_of_message(worker& worker, cell* actor) noexcept {
   if (bound.record == 0) {
     CASTY_ASSERT(bound.ordinary.waiting != 0, "a mailbox counts each of its messages once");
     --bound.ordinary.waiting;
+    if (!bound.ordinary.blocked_sends.empty()) [[unlikely]] {
+      accept_blocked_sends(worker, actor, false);
+    }
   } else if (bound.counts_current) {
     end_current(worker, actor);
     bound.has_current = true;
   } else {
     unreserve(handle_of(actor), false);
-    accept_blocked_sends(worker, actor, false);
+    offer_room(worker, actor, false);
   }
 }
 
 void end_current(worker& worker, cell* actor) noexcept {
   if (std::exchange(actor->rare->bound->has_current, false)) {
     unreserve(handle_of(actor), false);
-    accept_blocked_sends(worker, actor, false);
+    offer_room(worker, actor, false);
   }
 }
 
@@ -304,8 +305,8 @@ void release_permit(const actor_handle& to, bool is_urgent) noexcept {
 
 void on_permit_released(worker& worker, cell* actor) noexcept {
   if ((actor->flags & ending) == 0 && (actor->flags & bounded) != 0) {
-    accept_blocked_sends(worker, actor, true);
-    accept_blocked_sends(worker, actor, false);
+    offer_room(worker, actor, true);
+    offer_room(worker, actor, false);
   }
 }
 

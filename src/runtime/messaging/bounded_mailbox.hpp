@@ -11,25 +11,25 @@
 #include "casty/core/mailbox.hpp"
 #include "casty/core/pending_send.hpp"
 #include "runtime/messaging/mailbox_transit.hpp"
+#include "runtime/messaging/send_receipts.hpp"
 #include "runtime/state/worker.hpp"
 
 namespace casty::detail {
 
-// A message that waits for a permit, and the ask that its sender awaits.
+// A message that waits for room, and the ask that its sender awaits.
 struct blocked_send {
-  blocked_send(envelope* blocked, ask_state* ask) noexcept : message(blocked), sender(ask) {}
+  blocked_send(envelope* blocked, send_receipt awaited, send_target receiver) noexcept
+      : message(blocked), receipt(std::move(awaited)), target(receiver) {}
   blocked_send(blocked_send&& other) noexcept
       : message(std::exchange(other.message, nullptr)),
-        sender(std::exchange(other.sender, nullptr)) {}
-  blocked_send& operator=(blocked_send&& other) noexcept {
-    std::swap(message, other.message);
-    std::swap(sender, other.sender);
-    return *this;
-  }
+        receipt(std::move(other.receipt)),
+        target(other.target) {}
+  blocked_send& operator=(blocked_send&&) = delete;
   ~blocked_send();
 
   envelope* message;
-  ask_state* sender;
+  send_receipt receipt;
+  send_target target;
 };
 
 // A message for a full mailbox, on its way to the worker that counts it as a dead letter.

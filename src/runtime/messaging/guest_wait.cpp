@@ -4,9 +4,9 @@
 
 #include "casty/core/pending_send.hpp"
 #include "runtime/messaging/ask.hpp"
+#include "runtime/messaging/blocked_sends.hpp"
 #include "runtime/messaging/delivery.hpp"
 #include "runtime/messaging/foreign_waits.hpp"
-#include "runtime/messaging/traced_messages.hpp"
 
 namespace casty::detail {
 
@@ -167,26 +167,31 @@ void throw_task_outside_of_actor() {
               "await the future of system.ask instead");
 }
 
-void await_permit(envelope* message, std::coroutine_handle<> waiting, task_promise_base* promise,
-                  ask_state*& blocked, guest_slot& slot) {
+void await_permit(envelope* message, send_target target, std::coroutine_handle<> waiting,
+                  task_promise_base* promise, ask_state*& blocked, guest_slot& slot) {
   const cell* const running = actor_in_turn();
   const bool is_task_of_actor =
       running != nullptr && promise != nullptr && !promise->is_outside_of_actor;
   if (is_task_of_actor || message->actor == running) {  // the second case throws
-    blocked = block_until_permit(message, waiting);
+    blocked = block_until_permit(message, target, waiting);
     return;
   }
   if (promise != nullptr) {
     promise->is_outside_of_actor = true;
   }
   using reference = std::shared_ptr<guest_wait>;
-  attach_trace(message);
   const auto notify = [](void* argument, errc failure) {
     const std::unique_ptr<reference> wait(static_cast<reference*>(argument));
     (*wait)->notify(failure);
   };
-  drop_reference(
-      block_until_permit(message, new reference(guest_wait::begin(waiting, slot)), notify));
+  if (ask_state* const cancellable = block_until_permit(
+          message, target, new reference(guest_wait::begin(waiting, slot)), notify)) {
+    drop_reference(cancellable);
+  }
+}
+
+void finish_guest_send(const guest_wait& wait) {
+  check_outcome_of_send(wait.outcome().value_or(errc::system_terminated));
 }
 
 errc incomplete_error(const ask_state* block, const guest_wait* guest) noexcept {

@@ -53,6 +53,7 @@ std::uint32_t take_counter(std::uint32_t capacity, bool throws, bool is_own) {
   word.tell_capacity.store(capacity, std::memory_order_relaxed);
   word.throws.store(throws, std::memory_order_relaxed);
   word.is_own.store(is_own, std::memory_order_relaxed);
+  word.is_relay.store(false, std::memory_order_relaxed);
   word.logs_again_at.store(0, std::memory_order_relaxed);
   table.last_ticket += table.last_ticket == UINT32_MAX ? 2 : 1;
   word.reset(table.last_ticket);

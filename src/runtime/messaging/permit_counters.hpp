@@ -35,6 +35,7 @@ struct permit_counter {
   std::atomic<std::uint32_t> tell_capacity{0};  // higher for a proxy: see `set_tell_capacity`
   std::atomic<bool> throws{false};              // `overflow::throw_error`
   std::atomic<bool> is_own{false};              // see `bind_mailbox`
+  std::atomic<bool> is_relay{false};            // see send_receipts.hpp
   std::atomic<std::int64_t> logs_again_at{0};   // overflows after this time are logged again
 };
 

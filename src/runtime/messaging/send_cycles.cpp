@@ -19,6 +19,15 @@ void send_cycles::end(const cell* waiter, const ask_state* send) noexcept {
   }
 }
 
+void send_cycles::set_full(const cell* actor, bool is_urgent, bool is_full) {
+  const std::lock_guard lock(mutex_);
+  if (is_full) {
+    full_.emplace(actor, is_urgent);
+  } else {
+    full_.erase({actor, is_urgent});
+  }
+}
+
 // An actor that only waits for a cycle of others is not stuck, because one of their sends fails.
 std::optional<send_cycles::wait> send_cycles::find_send_to_fail(const cell* waiter) {
   const std::lock_guard lock(mutex_);
@@ -35,7 +44,9 @@ std::optional<send_cycles::wait> send_cycles::find_send_to_fail(const cell* wait
       nearest_send = &found->second;
     }
     for (const actor_handle& each : found->second.receivers) {
-      if (!waits_.contains(each.actor) || !is_full(each, found->second.is_urgent)) {
+      const bool is_urgent = found->second.is_urgent;
+      if (!waits_.contains(each.actor) ||
+          !(is_full(each, is_urgent) || full_.contains({each.actor, is_urgent}))) {
         return std::nullopt;
       }
       is_cycle = is_cycle || each.actor == waiter;

@@ -38,6 +38,10 @@ constexpr std::size_t choices = 16;
 
 constexpr std::uint64_t golden = 0x9E3779B97F4A7C15U;
 
+// What a router waits for. A routee gets no message while the receipt of a send to it is open,
+// because that message could overtake the send.
+enum class awaited_room : std::uint8_t { ordinary, urgent, receipt };
+
 // The state of a router. Threads: the worker of its actor.
 class router {
  public:
@@ -70,16 +74,21 @@ class router {
   [[nodiscard]] step conclude();
   void end_wait() noexcept;
   // The routee may have room now.
-  void forget_listener(const actor_key& full, bool is_urgent) {
-    listeners_.erase({full.actor, full.generation, is_urgent});
+  void forget_listener(const actor_key& full, awaited_room room) {
+    listeners_.erase({full.actor, full.generation, room});
   }
 
  private:
   enum class send_outcome : std::uint8_t { sent, full, gone };
 
   [[nodiscard]] static bool lives(const worker& worker, const actor_handle& to) noexcept;
-  [[nodiscard]] static send_outcome offer(worker& worker, envelope* message,
-                                          const actor_handle& to) noexcept;
+  [[nodiscard]] send_outcome offer(worker& worker, envelope* message, const actor_handle& to);
+  [[nodiscard]] bool awaits_receipt_of(const actor_handle& to) const noexcept {
+    return !listeners_.empty() &&
+           listeners_.contains({to.actor, to.generation, awaited_room::receipt});
+  }
+  // Its release wakes this router.
+  [[nodiscard]] std::shared_ptr<void> listener_for(const actor_handle& routee, awaited_room room);
   [[nodiscard]] std::size_t first_choice(const worker& worker) noexcept;
   [[nodiscard]] std::size_t least_loaded(const worker& worker) noexcept;
   [[nodiscard]] const routee* routee_for_key(const worker& worker,
@@ -99,7 +108,7 @@ class router {
   envelope_queue held_;                                                   // until the first listing
   std::vector<actor_handle> full_;
   std::vector<actor_handle> owed_;  // the routees that still need the current broadcast
-  std::set<std::tuple<const cell*, std::uint32_t, bool>> listeners_;  // for room in these routees
+  std::set<std::tuple<const cell*, std::uint32_t, awaited_room>> listeners_;
   std::exception_ptr failure_;                                        // of `try_again`
   std::uint64_t random_ = 0;
   std::size_t turn_ = 0;
@@ -134,14 +143,14 @@ void wake_router(worker& worker, cell* actor) noexcept {
 
 struct room_notice : worker_call {
   actor_key routee;
-  bool is_urgent;
+  awaited_room room;
 };
 
 void take_room_notice(worker& worker, cell* actor, worker_call& call) {
   if ((actor->flags & ending) == 0 && actor->operations != nullptr &&
       actor->operations->is_router) {
     const auto& notice = static_cast<room_notice&>(call);
-    router_in(actor->slot).forget_listener(notice.routee, notice.is_urgent);
+    router_in(actor->slot).forget_listener(notice.routee, notice.room);
     wake_router(worker, actor);
   }
 }
@@ -183,25 +192,37 @@ bool router::lives(const worker& worker, const actor_handle& to) noexcept {
          (load(to.actor->owner) != worker.inbox || (to.actor->flags & ending) == 0);
 }
 
-router::send_outcome router::offer(worker& worker, envelope* message,
-                                   const actor_handle& to) noexcept {
+router::send_outcome router::offer(worker& worker, envelope* message, const actor_handle& to) {
   if (!lives(worker, to)) {
     return send_outcome::gone;
   }
+  if (awaits_receipt_of(to)) {
+    return send_outcome::full;
+  }
+  const bool is_send = message->is_of_send();
+  const bool has_receipt = is_send && needs_receipt(to);
   // Messages of timers may exceed the bound of the routee's mailbox, too.
   std::uint8_t flags = message->flags & envelope::passes_bound;
-  if (flags == 0 && (to.table & may_be_full) != 0) {
+  if (flags == 0 && !has_receipt && (is_send || (to.table & may_be_full) != 0)) {
     if (!try_acquire_permit(to, message->kind == envelope_kind::urgent)) {
       return send_outcome::full;
     }
-    flags = envelope::has_permit;
+    flags = is_send ? envelope::of_send : envelope::has_permit;
   }
   message->flags = flags;
   message->tag = to.table == 0 ? message->tag : translate(to.table, message->tag);
   message->actor = to.actor;
   message->generation = to.generation;
-  post(message);
+  has_receipt ? send_for_router(message, listener_for(to, awaited_room::receipt)) : post(message);
   return send_outcome::sent;
+}
+
+std::shared_ptr<void> router::listener_for(const actor_handle& routee, awaited_room room) {
+  listeners_.emplace(routee.actor, routee.generation, room);
+  return {nullptr, [self = handle_of(self_), key = actor_key_of(routee), room](void* /*null*/) {
+            post(make_system_message<room_notice>(system_message::call, self,
+                                                  worker_call{&take_room_notice}, key, room));
+          }};
 }
 
 std::size_t router::least_loaded(const worker& worker) noexcept {
@@ -286,7 +307,7 @@ router::send_outcome router::pass_to_all(worker& worker, envelope* message, copy
   send_outcome made = send_outcome::gone;
   for (std::size_t at = 0; at < owed_.size(); ++at) {
     envelope* const offered = kept == 0 && at + 1 == owed_.size() ? message : copy(message);
-    offered->flags = message->flags & envelope::passes_bound;
+    offered->flags = message->flags & envelope::mailbox_flags;
     made = offer(worker, offered, owed_[at]);
     if (made == send_outcome::full) {
       owed_[kept++] = owed_[at];
@@ -331,14 +352,10 @@ step router::pass_on(worker& worker, envelope* message) {
 
 void router::wait_for_room(worker& worker, bool is_urgent) {
   worker.system.blocked_senders.begin(self_, {nullptr, full_, is_urgent});
+  const awaited_room room = is_urgent ? awaited_room::urgent : awaited_room::ordinary;
   for (const actor_handle& each : full_) {
-    if (listeners_.emplace(each.actor, each.generation, is_urgent).second) {
-      const auto notify = [self = handle_of(self_), routee = actor_key_of(each),
-                           is_urgent](void* /*null*/) {
-        post(make_system_message<room_notice>(system_message::call, self,
-                                              worker_call{&take_room_notice}, routee, is_urgent));
-      };
-      listen_for_room(each, is_urgent, self_, {nullptr, notify});
+    if (!awaits_receipt_of(each) && !listeners_.contains({each.actor, each.generation, room})) {
+      listen_for_room(each, is_urgent, self_, listener_for(each, room));
     }
   }
   break_cycle(worker.system, self_);

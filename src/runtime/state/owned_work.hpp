@@ -12,7 +12,9 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "casty/core/detail/shared_function.hpp"
@@ -37,6 +39,10 @@ struct ending_work {
   [[nodiscard]] bool includes(work_stamp stamp) const noexcept {
     return std::ranges::none_of(
         kept, [stamp](const span& each) { return each.first <= stamp && stamp < each.end; });
+  }
+  /// No older work ends.
+  [[nodiscard]] work_stamp oldest() const noexcept {
+    return !kept.empty() && kept.front().first == 0 ? kept.front().end : 0;
   }
   /// A restart keeps the watches of actors that do not stop with it, unless a state owns them.
   [[nodiscard]] bool includes_watch(work_stamp stamp, bool is_of_ending_child) const noexcept {
@@ -63,6 +69,31 @@ struct identity_order {
   }
 };
 
+/// Actors whose stamp is not 0, so that the end of a state visits only its own ones.
+class stamped_actors {
+ public:
+  void add(work_stamp stamp, const actor_handle& actor) {
+    if (stamp != 0) {
+      actors_.emplace(stamp, actor.actor, actor.generation);
+    }
+  }
+  void remove(work_stamp stamp, const actor_handle& actor) noexcept {
+    if (stamp != 0) {
+      actors_.erase({stamp, actor.actor, actor.generation});
+    }
+  }
+  [[nodiscard]] std::vector<actor_handle> since(work_stamp oldest) const {
+    std::vector<actor_handle> found;
+    for (auto each = actors_.lower_bound({oldest, nullptr, 0}); each != actors_.end(); ++each) {
+      found.push_back({std::get<cell*>(*each), std::get<std::uint32_t>(*each), 0});
+    }
+    return found;
+  }
+
+ private:
+  std::set<std::tuple<work_stamp, cell*, std::uint32_t>> actors_;
+};
+
 /// The states of an actor. It exists from the first one on.
 ///
 /// @thread  The worker of the actor.
@@ -81,6 +112,9 @@ struct actor_states {
     const interceptor* previous;  // the innermost layer from before the handler's result
   };
 
+  /// Adds the child if it is new.
+  child& set_stamp(const actor_handle& of_child, work_stamp stamp);
+
   /// Only the current handler starts work with this stamp.
   work_stamp current = 0;
   /// The stamp of the last handler that has returned a behavior. Entering that advances `current`.
@@ -93,6 +127,7 @@ struct actor_states {
   std::vector<state_scope> scopes;  // the outermost one first
   std::vector<exit_action> exit_actions;
   std::map<ref_identity, child, identity_order> children;  // without those from before the states
+  stamped_actors children_by_stamp;
   std::size_t ending_children = 0;
   std::optional<next_behavior> next;
 };

@@ -11,6 +11,8 @@
 
 namespace casty::detail {
 
+/// Returns the permit that the sender of a message has taken, if there is one.
+void return_permit(envelope* unsent) noexcept;
 /// Destroys a message without a dead letter, and returns the permit that its sender has taken.
 void discard_unsent(envelope* message) noexcept;
 /// The same with a dead letter. On a worker.

@@ -69,8 +69,9 @@ mailbox mailbox_of_router(const behavior_base& first) noexcept {
                             of_routee.overflow == overflow::throw_error ||
                             plan.routing.kind == routing_kind::least_loaded;
       const std::uint64_t capacity = std::uint64_t{of_routee.capacity} * plan.size;
-      return may_wait && capacity < unbounded
-                 ? mailbox{static_cast<std::uint32_t>(capacity), overflow::backpressure}
+      return capacity != 0 && capacity < unbounded
+                 ? mailbox{static_cast<std::uint32_t>(capacity),
+                           may_wait ? overflow::backpressure : limits_only_sends}
                  : mailbox{};
     }
     each = layer->inner == nullptr ? nullptr : layer->inner(each->slot());

@@ -4,6 +4,7 @@
 #include <cstddef>
 
 #include "core/reject_if.hpp"
+#include "persistence/messages/message_format.hpp"
 #include "runtime/services/system_services.hpp"
 #include "runtime/state/worker.hpp"
 #include "sharding/storage/offset_check.hpp"
@@ -131,6 +132,9 @@ task<bool> read_model::take_page(const event_stream_page& page, permission_check
       if (event.entity == marker_entity) {
         reached.marker = event.sequence;
       } else if (layout_->is_in_part(event.entity, part_)) {
+        if (!definition_.handles_erasures && detail::is_erased_event(event.event)) {
+          throw error(errc::bad_argument, text_of_overlooked_erasure(name()));
+        }
         note_type(running, event.event);
         auto handling = losses_.watch(log_, event.entity, event.event.type,
                                       [&] { return running.on_event.dispatch(event); });

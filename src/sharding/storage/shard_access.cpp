@@ -120,7 +120,7 @@ void shard_access::apply(const part_status& status) const {
   const bool opens = has(storage_limit::closed) && !is_closed;
   if (std::exchange(status_, status) != status) {
     type_->projections().wake(part());
-    type_->walk().wake();
+    type_->walk().wake(shard_);
   }
   set_limits(storage_limit::paused, status.is_paused);  // before the shard opens
   set_limits(storage_limit::frozen, is_frozen);
@@ -157,7 +157,7 @@ void shard_access::when_open(reply_to<journal_status> done) const {
 }
 
 void shard_access::token_retired() const {
-  type_->walk().wake();
+  type_->walk().wake(shard_);
   const std::lock_guard lock(mutex_);
   end_waits();
 }

@@ -47,6 +47,7 @@ class shard_access final : public detail::storage_host {
   shard_access(std::shared_ptr<type_storage> type, std::uint32_t shard, const token_ptr& token,
                const detail::actor_handle& shard_actor);
 
+  [[nodiscard]] std::uint32_t shard() const noexcept { return shard_; }
   [[nodiscard]] std::uint32_t part() const noexcept { return shard_ % type_->layout().parts; }
   [[nodiscard]] std::uint64_t epoch() const noexcept {
     return token_->epoch.load(std::memory_order_relaxed);

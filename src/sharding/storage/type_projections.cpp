@@ -46,6 +46,21 @@ std::vector<projection_definition> type_projections::definitions() const {
   return definitions_;
 }
 
+std::string text_of_overlooked_erasure(const std::string& projection) {
+  return "the projection '" + projection +
+         "' would keep the results of an erased entity; add casty::entity_erased to its protocol, "
+         "and delete the results, or ignore that event";
+}
+
+void type_projections::check_erasure() const {
+  const std::lock_guard lock(mutex_);
+  for (const projection_definition& each : definitions_) {
+    if (!each.handles_erasures) {
+      throw error(errc::bad_argument, text_of_overlooked_erasure(each.name));
+    }
+  }
+}
+
 void type_projections::forget(std::uint32_t part, const std::string& name) {
   const std::lock_guard lock(mutex_);
   running_.erase({part, name});

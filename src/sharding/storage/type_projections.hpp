@@ -23,6 +23,7 @@ struct projection_definition {
   std::string name;
   detail::projection_factory factory;
   std::shared_ptr<detail::thread_pool> pool;  // null: the handlers do not block
+  bool handles_erasures = false;
 };
 
 /// The only message of a projection's actor.
@@ -44,6 +45,9 @@ class type_projections {
   /// True for the first call.
   [[nodiscard]] bool needs_reporter() noexcept { return !has_reporter_.exchange(true); }
   [[nodiscard]] std::vector<projection_definition> definitions() const;
+  /// @throws  `casty::error` with bad_argument if a projection would keep the results of an entity
+  ///          that is erased.
+  void check_erasure() const;
 
   /// Calls `change(projection_progress&)` with the lock.
   template <class Change>
@@ -71,6 +75,9 @@ class type_projections {
   std::map<std::uint32_t, std::pair<std::vector<std::string>, duration>> holders_;
   std::set<std::string> logged_retirements_;
 };
+
+/// The problem of a projection without a handler for `entity_erased`, and its remedy.
+[[nodiscard]] std::string text_of_overlooked_erasure(const std::string& projection);
 
 class type_storage;
 

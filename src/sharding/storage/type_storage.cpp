@@ -230,7 +230,7 @@ void type_storage::adopt(std::uint32_t shard, const std::shared_ptr<detail::shar
   if (awaits_import()) {
     read_status(token, ignored);
   }
-  walk_->wake();
+  walk_->wake(shard);
 }
 
 token_ptr type_storage::token_of(std::uint32_t shard) const {

@@ -10,6 +10,7 @@
 #include "sharding/storage/erasure_review.hpp"
 #include "sharding/storage/journal_calls.hpp"
 #include "sharding/storage/shard_access.hpp"
+#include "sharding/storage/type_projections.hpp"
 #include "sharding/wake/wake_list.hpp"
 
 namespace casty::sharding {
@@ -127,9 +128,35 @@ void shard_wakes::prepare_erasure(const actor_handle& entity, std::uint64_t eras
 
 bool shard_wakes::hides_descendants() const noexcept { return type_->hides_descendants(); }
 
-void shard_wakes::note_cache() const {
-  if (!has_saved_cache_ && !has_saved_cache_.exchange(true)) {
-    type_->walk().wake();
+void shard_wakes::check_projections() const { type_->projections().check_erasure(); }
+
+bool shard_wakes::admits_cache() const noexcept {
+  if (!type_->walk().exists()) {
+    return true;
+  }
+  if (!needs_cache_ && !needs_cache_.exchange(true)) {
+    type_->walk().wake(access_of(*token_).shard());
+  }
+  return admits_cache_;
+}
+
+void shard_wakes::await_cache(reply_to<bool> admitted) const {
+  std::unique_lock lock(mutex_);
+  if (admits_cache_) {
+    lock.unlock();
+    admitted.tell(true);
+  } else {
+    awaiting_cache_.push_back(std::move(admitted));
+  }
+}
+
+void shard_wakes::admit_cache() const {
+  std::unique_lock lock(mutex_);
+  admits_cache_ = true;
+  const std::vector<reply_to<bool>> waiting = std::exchange(awaiting_cache_, {});
+  lock.unlock();
+  for (const reply_to<bool>& each : waiting) {
+    each.tell(true);
   }
 }
 

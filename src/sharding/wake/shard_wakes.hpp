@@ -4,7 +4,9 @@
 
 #include <atomic>
 #include <cstdint>
+#include <mutex>
 #include <string>
+#include <vector>
 
 #include "casty/sharding/detail/shard_token.hpp"
 #include "persistence/messages/wake_host.hpp"
@@ -21,8 +23,10 @@ class shard_wakes final : public detail::wake_host {
               const detail::actor_handle& shard_actor) noexcept;
 
   void restart_backoff(detail::wall_ms now) const noexcept { backoff_since_ = now; }
-  /// Whether an entity has saved a default snapshot under this token.
-  [[nodiscard]] bool has_saved_cache() const noexcept { return has_saved_cache_; }
+  /// Whether an entity has wanted to save a default snapshot under this token.
+  [[nodiscard]] bool needs_cache() const noexcept { return needs_cache_; }
+  /// For the walk.
+  void admit_cache() const;
 
   void check_journal(const journal& own) const override;
   [[nodiscard]] bool may_lose_commits() const noexcept override;
@@ -50,7 +54,9 @@ class shard_wakes final : public detail::wake_host {
   void review_erasure(const detail::actor_handle& entity) const override;
   void erased(const detail::actor_handle& entity) const override;
   [[nodiscard]] bool hides_descendants() const noexcept override;
-  void note_cache() const override;
+  void check_projections() const override;
+  [[nodiscard]] bool admits_cache() const noexcept override;
+  void await_cache(reply_to<bool> admitted) const override;
   void request_walk(const std::string& id) const override;
 
  private:
@@ -59,7 +65,10 @@ class shard_wakes final : public detail::wake_host {
   detail::actor_handle shard_actor_;
   detail::wall_ms owned_since_;
   mutable std::atomic<detail::wall_ms> backoff_since_ = owned_since_;
-  mutable std::atomic<bool> has_saved_cache_ = false;
+  mutable std::atomic<bool> needs_cache_ = false;
+  mutable std::atomic<bool> admits_cache_ = false;
+  mutable std::mutex mutex_;
+  mutable std::vector<reply_to<bool>> awaiting_cache_;
 };
 
 }  // namespace casty::sharding

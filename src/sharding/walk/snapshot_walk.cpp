@@ -6,6 +6,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,6 +20,7 @@
 #include "runtime/system/own_actors.hpp"
 #include "sharding/storage/journal_calls.hpp"
 #include "sharding/walk/entity_visit.hpp"
+#include "sharding/walk/walk_schedule.hpp"
 
 namespace casty::sharding {
 
@@ -27,6 +29,8 @@ namespace {
 // After so many entities, the next shard has its turn.
 constexpr std::size_t names_a_turn = 64;
 constexpr duration version_check_interval = duration::seconds(1);
+// A new epoch of a shard gives no signal.
+constexpr duration full_check_interval = duration::seconds(1);
 constexpr duration walk_retry_delay = duration::seconds(5);
 constexpr duration request_retry_delay = duration::seconds(1);
 constexpr unsigned visit_attempts_max = 3;
@@ -50,6 +54,7 @@ std::uint64_t hash_of_program(const type_storage& type, const detail::entity_kin
 // which all advance together.
 struct name_page {
   std::deque<std::string> open = {};
+  std::vector<std::uint32_t> shards = {};  // that it advances
   std::string last;
   bool is_last = false;  // no name of the type follows
 };
@@ -68,12 +73,12 @@ class snapshot_walk {
         visitor_(self_, *type_, shards, kind, share) {}
 
   task<behavior<walk_step>> handle() {
-    type_->walk().begin_step();
-    follow_owners();
+    follow_owners(type_->walk().begin_step());
     visitor_.resume();
     const bool may_visit = walks_ && has_one_version();
     auto working = work(may_visit);
     co_await working;
+    update_schedule();
     measure(may_visit);
     if (const duration due = next_work(may_visit); due != duration::max()) {
       ctx_.timers().once("step", walk_step{}, due - std::min(due, now()));
@@ -83,40 +88,73 @@ class snapshot_walk {
 
  private:
   [[nodiscard]] duration now() const noexcept { return detail::system_of(self_)->now(); }
-  [[nodiscard]] walked_shard* shard_of(const std::string& id) {
-    const auto found = shards_.find(detail::shard_number(id, type_->layout().num_shards));
+  // The schedule learns of each change that the caller makes in this step.
+  [[nodiscard]] walked_shard* shard_at(std::uint32_t number) {
+    touched_.push_back(number);
+    const auto found = shards_.find(number);
     return found == shards_.end() ? nullptr : &found->second;
   }
+  [[nodiscard]] walked_shard* shard_of(const std::string& id) {
+    return shard_at(detail::shard_number(id, type_->layout().num_shards));
+  }
 
-  void follow_owners() {
-    for (std::uint32_t number = 0; number < type_->layout().num_shards; ++number) {
-      const token_ptr token = type_->token_of(number);
-      const auto known = shards_.find(number);
-      if (known != shards_.end() && !known->second.belongs_to(token)) {
-        shards_.erase(known);
+  void follow_owner(std::uint32_t number) {
+    const token_ptr token = type_->token_of(number);
+    if (const walked_shard* const known = shard_at(number);
+        known != nullptr && !known->belongs_to(token)) {
+      shards_.erase(number);
+    }
+    if (token != nullptr) {
+      shards_.try_emplace(number, self_, *type_, number, token, now());
+    }
+  }
+  void follow_owners(const std::set<std::uint32_t>& changed) {
+    for (const std::uint32_t number : changed) {
+      follow_owner(number);
+    }
+    if (now() >= checks_all_at_) {
+      checks_all_at_ = now() + full_check_interval;
+      for (std::uint32_t number = 0; number < type_->layout().num_shards; ++number) {
+        follow_owner(number);
       }
-      if (token != nullptr) {
-        shards_.try_emplace(number, self_, *type_, number, token, now());
+    }
+    update_schedule();
+  }
+
+  void update_schedule() {
+    for (const std::uint32_t number : std::exchange(touched_, {})) {
+      const auto found = shards_.find(number);
+      if (found == shards_.end()) {
+        schedule_.erase(number);
+        continue;
       }
+      // A shard whose position is not known yet may need a lap.
+      const walked_shard& shard = found->second;
+      schedule_.set(number, {.storage_due_at = shard.storage_due_at(walks_),
+                             .visit_due_at = walks_ ? shard.visit_due_at() : duration::max(),
+                             .last_turn_ns = shard.position().last_turn_ns,
+                             .is_unwalked = walks_ && !shard.position().is_finished,
+                             .stale_snapshots = shard.position().stale_snapshots});
     }
   }
 
   // Otherwise two programs would replace each other's snapshots whenever a shard moves.
   [[nodiscard]] bool has_one_version() const {
-    const std::vector<cluster_member> members = type_->node().members();
-    return std::ranges::all_of(members, [this](const cluster_member& each) {
-      return each.version == type_->services().hosting.version;
+    const std::vector<cluster::host_journals> hosts =
+        type_->services().journals.other_hosts_of(type_->layout().type);
+    return std::ranges::all_of(type_->node().members(), [&](const cluster_member& each) {
+      return each.version == type_->services().hosting.version ||
+             std::ranges::count(hosts, each.address, &cluster::host_journals::address) == 0;
     });
   }
 
   // Entities that wait for the walk and those of the lap take turns.
   task<void> work(bool may_visit) {
-    for (auto& [number, shard] : shards_) {
-      if (shard.storage_due_at(walks_) <= now()) {
-        auto updating = attempt(&shard, shard.update_storage(program_));
-        co_await updating;
-        co_return;
-      }
+    if (const std::optional<std::uint32_t> number = schedule_.next_for_storage(now())) {
+      walked_shard* const shard = shard_at(*number);
+      auto updating = attempt(shard, shard->update_storage(program_));
+      co_await updating;
+      co_return;
     }
     if (!may_visit) {
       co_return;
@@ -185,17 +223,14 @@ class snapshot_walk {
   }
 
   task<void> open_page() {
-    const auto by_wait = [time = now()](const auto& each) {
-      return std::pair(each.second.visit_due_at() > time, each.second.position().last_turn_ns);
-    };
-    const auto leader = std::ranges::min_element(shards_, {}, by_wait);
-    if (leader != shards_.end() && leader->second.visit_due_at() <= now()) {
-      auto listing = attempt(&leader->second, list_page(leader->first, &leader->second));
+    if (const std::optional<std::uint32_t> number = schedule_.next_for_visits(now())) {
+      walked_shard* const leader = shard_at(*number);
+      auto listing = attempt(leader, list_page(leader));
       co_await listing;
     }
   }
 
-  task<void> list_page(std::uint32_t number, const walked_shard* leader) {
+  task<void> list_page(const walked_shard* leader) {
     const storage_layout& layout = type_->layout();
     const std::string& prefix = kind_->prefix;
     const std::string first = leader->position().passed;
@@ -215,11 +250,13 @@ class snapshot_walk {
         page.open.push_back(name);
       }
     }
-    for (auto& [other, shard] : shards_) {
-      shard.set_on_page(other % layout.parts == number % layout.parts &&
-                        shard.visit_due_at() <= now() && shard.position().passed >= first);
-      if (shard.is_on_page()) {
-        shard.position().last_turn_ns = detail::system_of(self_)->shared_wall_time().count();
+    for (std::uint32_t other = leader->number() % layout.parts; other < layout.num_shards;
+         other += layout.parts) {
+      walked_shard* const shard = shard_at(other);
+      if (shard != nullptr && shard->visit_due_at() <= now() && shard->position().passed >= first) {
+        shard->set_on_page(true);
+        shard->position().last_turn_ns = detail::system_of(self_)->shared_wall_time().count();
+        page.shards.push_back(other);
       }
     }
     page_ = std::move(page);
@@ -247,24 +284,18 @@ class snapshot_walk {
 
   void close_page() {
     const name_page page = std::exchange(page_, std::nullopt).value_or(name_page());
-    for (auto& [number, shard] : shards_) {
-      if (shard.is_on_page()) {
-        page.is_last ? shard.position().pass_last_name() : shard.position().pass(page.last);
-        shard.set_on_page(false);
+    for (const std::uint32_t number : page.shards) {
+      if (walked_shard* const shard = shard_at(number); shard != nullptr && shard->is_on_page()) {
+        page.is_last ? shard->position().pass_last_name() : shard->position().pass(page.last);
+        shard->set_on_page(false);
       }
     }
   }
 
-  // A shard whose position is not known yet may need a lap.
   void measure(bool may_visit) {
-    std::int64_t unwalked = 0;
-    std::uint64_t stale = 0;
-    for (const auto& [number, shard] : shards_) {
-      unwalked += walks_ && !shard.position().is_finished ? 1 : 0;
-      stale += shard.position().stale_snapshots;
-    }
+    const std::int64_t unwalked = schedule_.unwalked();
     kind_->meter->unwalked_shards = unwalked;
-    kind_->meter->stale_snapshots = stale;
+    kind_->meter->stale_snapshots = schedule_.stale_snapshots();
     kind_->meter->walk_awaits_version = unwalked != 0 && !may_visit;
     if (unwalked == 0 && !shards_.empty() && std::exchange(has_visited_, false)) {
       ctx_.log().info("the walk has checked the snapshots in all shards of this node",
@@ -275,12 +306,8 @@ class snapshot_walk {
   }
 
   [[nodiscard]] duration next_work(bool may_visit) const {
-    duration storage = duration::max();
-    duration visits = page_ ? now() : duration::max();
-    for (const auto& [number, shard] : shards_) {
-      storage = std::min(storage, shard.storage_due_at(walks_));
-      visits = std::min(visits, walks_ ? shard.visit_due_at() : duration::max());
-    }
+    const duration storage = schedule_.storage_due_at();
+    duration visits = page_ ? now() : schedule_.visit_due_at();
     if (type_->walk().has_requests()) {
       visits = std::min(visits, requests_due_at_);
     }
@@ -297,6 +324,9 @@ class snapshot_walk {
   entity_visitor visitor_;
 
   std::map<std::uint32_t, walked_shard> shards_;  // that this node owns
+  walk_schedule schedule_;
+  std::vector<std::uint32_t> touched_;  // since the last update of the schedule
+  duration checks_all_at_;
   std::optional<name_page> page_;
   duration requests_due_at_;
   bool is_turn_of_requests_ = false;

@@ -17,6 +17,7 @@ void walk_signals::connect(const actor_ref<walk_step>& walk) {
   {
     const std::lock_guard lock(mutex_);
     walk_ = walk;
+    exists_ = true;
   }
   wake();
 }
@@ -28,6 +29,14 @@ void walk_signals::stop() {
   if (walk) {
     detail::request_stop(detail::ref_access::get(*walk));
   }
+}
+
+void walk_signals::wake(std::uint32_t shard) {
+  {
+    const std::lock_guard lock(mutex_);
+    changed_.insert(shard);
+  }
+  wake();
 }
 
 void walk_signals::wake() {
@@ -52,9 +61,10 @@ void walk_signals::request(const std::string& id) {
   wake();
 }
 
-void walk_signals::begin_step() {
+std::set<std::uint32_t> walk_signals::begin_step() {
   const std::lock_guard lock(mutex_);
   is_woken_ = false;
+  return std::exchange(changed_, {});
 }
 
 bool walk_signals::has_requests() {

@@ -2,6 +2,8 @@
 /// `walk_signals`: the way from the shards and entities of a type to its walk.
 #pragma once
 
+#include <atomic>
+#include <cstdint>
 #include <mutex>
 #include <optional>
 #include <set>
@@ -23,18 +25,26 @@ class walk_signals {
   void connect(const actor_ref<walk_step>& walk);
   void stop();
 
-  /// A shard has come or gone, has a new status, or has got its first default snapshot.
-  void wake();
+  /// False for a type without a walk.
+  [[nodiscard]] bool exists() const noexcept { return exists_; }
+
+  /// The shard has come or gone, has a new status, or needs its first default snapshot.
+  void wake(std::uint32_t shard);
   /// Lets the walk visit this entity soon. It ignores requests beyond a limit.
   void request(const std::string& id);
 
   // For the walk.
-  void begin_step();
+  /// Returns the shards for which `wake` was called.
+  [[nodiscard]] std::set<std::uint32_t> begin_step();
   [[nodiscard]] bool has_requests();
   [[nodiscard]] std::optional<std::string> take_request();
 
  private:
+  void wake();
+
+  std::atomic<bool> exists_ = false;
   std::mutex mutex_;
+  std::set<std::uint32_t> changed_;
   std::optional<actor_ref<walk_step>> walk_;
   bool is_woken_ = false;
   std::set<std::string> requests_;

@@ -68,11 +68,11 @@ duration walked_shard::visit_due_at() const noexcept {
 }
 
 duration walked_shard::storage_due_at(bool walks) const {
-  const bool has_saved_cache = access_of(*token_).wakes().has_saved_cache();
+  const bool needs_cache = access_of(*token_).wakes().needs_cache();
   if (!is_loaded_) {
-    return has_saved_cache ? retries_at_ : walks ? ready_at() : duration::max();
+    return needs_cache ? retries_at_ : walks ? ready_at() : duration::max();
   }
-  if (position_ == stored_ || (!stored_ && !has_entities_ && !has_saved_cache)) {
+  if (position_ == stored_ || (!stored_ && !has_entities_ && !needs_cache)) {
     return duration::max();
   }
   const bool is_urgent = position_.is_finished || !stored_ || stored_->program != position_.program;
@@ -92,6 +92,9 @@ task<void> walked_shard::update_storage(std::uint64_t program) {
   }
   auto updating = is_loaded_ ? save() : load(program);
   co_await updating;
+  if (!stored_ || stored_->program == position_.program) {
+    access.wakes().admit_cache();
+  }
 }
 
 task<void> walked_shard::load(std::uint64_t program) {

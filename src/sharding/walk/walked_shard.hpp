@@ -13,8 +13,9 @@ namespace casty::sharding {
 /// The position is a snapshot in the storage of the shard, like the offset of a projection.
 ///
 /// Invariants:
-///  - A program that saves a default snapshot also stores its own position, even if it does not
-///    walk. Otherwise a rollback would find its old lap finished, and would keep that snapshot.
+///  - No default snapshot is saved while the stored position is that of another program, even if
+///    this one does not walk. Otherwise the other program would return, find its lap finished, and
+///    keep that snapshot.
 ///  - A shard without entities stores no position, so an unused stream stays blank.
 ///
 /// @thread  The thread of the walk.
@@ -30,6 +31,7 @@ class walked_shard {
   [[nodiscard]] bool is_usable() const;
   /// An export postpones all snapshots.
   [[nodiscard]] bool is_frozen() const noexcept;
+  [[nodiscard]] std::uint32_t number() const noexcept { return number_; }
   [[nodiscard]] std::uint64_t epoch() const noexcept { return epoch_; }
   /// Only while it `is_usable`.
   [[nodiscard]] const journal& store() const noexcept;

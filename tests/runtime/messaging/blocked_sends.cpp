@@ -137,6 +137,51 @@ TEST_CASE("runtime/messaging/blocked_sends: a capacity in the code keeps the pol
   CHECK(counts.backlog_max == 17);
 }
 
+TEST_CASE("runtime/messaging/blocked_sends: a send waits for room under a policy that drops") {
+  for (std::uint64_t seed = 0; seed < 24; ++seed) {
+    const casty::spawn_options dropping{
+        .mailbox = {2, seed % 2 == 0 ? casty::overflow::drop_new : casty::overflow::drop_oldest}};
+    Counts counts;
+    test_system system(seed, {.workers = 3});
+    const casty::service_key<Job> key("jobs");
+    auto receiver = system.spawn(slow_worker(counts), dropping);
+    if (seed % 3 == 1) {
+      receiver = system.spawn(behaviors::pool(3, slow_worker(counts), {.routees = dropping}));
+    } else if (seed % 3 == 2) {
+      casty::receptionist(system).register_service(key, receiver);
+      receiver = system.spawn(behaviors::group(key), narrow);
+      system.drain();
+    }
+
+    send_jobs(system, receiver, 100, counts);
+
+    CHECK(counts.handled == 100);
+    CHECK(counts.backlog_max <= 20);
+    CHECK(system.counts().dead == 0);
+  }
+}
+
+TEST_CASE("runtime/messaging/blocked_sends: no tell displaces the message of a send") {
+  std::vector<int> handled;
+  test_system system(1, {.log = casty::log_level::off});
+  const auto record = [&handled](casty::actor_context<Job>& ctx, Job m) -> casty::task<void> {
+    co_await ctx.sleep(1s);
+    handled.push_back(m.number);
+  };
+  const auto receiver =
+      system.spawn(behaviors::receive<Job>(record), {.mailbox = {2, casty::overflow::drop_oldest}});
+  receiver.tell<Job>(0);
+  system.advance(1ms);
+  receiver.send<Job>(1).then([](casty::errc failure) { CHECK(failure == casty::errc{}); });
+  for (int number = 2; number < 6; ++number) {
+    system.advance(1ms);
+    receiver.tell<Job>(number);
+  }
+  system.advance(1min);
+
+  CHECK(handled == std::vector{0, 1, 5});
+}
+
 // Each job causes three smaller ones.
 casty::behavior<Job> crawler(const std::optional<actor_ref<Job>>& next, Counts& counts) {
   return behaviors::receive<Job>([&next, &counts](Job m) -> casty::task<void> {
@@ -159,11 +204,12 @@ TEST_CASE("runtime/messaging/blocked_sends: a send that closes a cycle fails") {
     std::optional<actor_ref<Job>> first;
     std::optional<actor_ref<Job>> second;
     test_system system(seed, {.workers = 3, .log = casty::log_level::off});
-    const auto start = system.spawn(crawler(second, counts), narrow);
+    const auto options = seed % 4 < 2 ? narrow : casty::spawn_options{.mailbox = {.capacity = 2}};
+    const auto start = system.spawn(crawler(second, counts), options);
     first = start;
     second = seed % 2 == 0
-                 ? system.spawn(crawler(first, counts), narrow)
-                 : system.spawn(behaviors::pool(2, crawler(first, counts), {.routees = narrow}));
+                 ? system.spawn(crawler(first, counts), options)
+                 : system.spawn(behaviors::pool(2, crawler(first, counts), {.routees = options}));
 
     start.tell<Job>(7);
 

@@ -103,7 +103,7 @@ TEST_CASE("runtime/messaging/mailbox_transit: urgent messages have their own cap
   CHECK(paused.resume() == Numbers{-4, -5, 4, 5});
 }
 
-TEST_CASE("runtime/messaging/mailbox_transit: try_tell and send succeed, and an ask fails") {
+TEST_CASE("runtime/messaging/mailbox_transit: try_tell succeeds, a send waits, and an ask fails") {
   Paused paused(overflow::drop_new);
   errc sent = errc::timeout;
 
@@ -112,8 +112,11 @@ TEST_CASE("runtime/messaging/mailbox_transit: try_tell and send succeed, and an 
   }
   paused.view.send<Show>(5).then([&sent](errc failure) { sent = failure; });
 
-  CHECK(sent == errc{});
+  CHECK(sent == errc::timeout);
   CHECK(paused.system.ask<Count>(paused.view).wait().error() == errc::mailbox_full);
+  paused.window.run_for(1s);
+  CHECK(sent == errc{});
+  CHECK(paused.shown == Numbers{0, 1, 5});
 }
 
 TEST_CASE("runtime/messaging/mailbox_transit: no message overtakes one that does not count") {

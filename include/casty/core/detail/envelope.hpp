@@ -78,7 +78,11 @@ struct envelope {
   static constexpr std::uint8_t found_full = 8;    // the sender has found the mailbox full
   static constexpr std::uint8_t of_ask = 16;       // a caller waits for this message to an entity
   static constexpr std::uint8_t from_shard = 64;   // goes back there if its entity has stopped
-  static constexpr std::uint8_t mailbox_flags = has_permit | passes_bound;
+  // Only the message of a `send` has both flags. No full mailbox drops it.
+  static constexpr std::uint8_t of_send = has_permit | found_full;
+  static constexpr std::uint8_t mailbox_flags = of_send | passes_bound;
+
+  [[nodiscard]] bool is_of_send() const noexcept { return (flags & of_send) == of_send; }
 };
 
 template <class Message>

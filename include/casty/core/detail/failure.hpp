@@ -18,6 +18,8 @@ enum class failure_cause : std::uint8_t {
   /// The program has chosen the code, so casty draws no conclusion from it, and does not retry.
   given,
   long_replay,  ///< the entity waits for its turn to replay, and has not taken this attempt
+  /// The entity has not taken this attempt, because it may have lost an earlier one of that node.
+  out_of_order,
 };
 
 /// The code of an error does not have these facts, because programs test for the present codes. For

@@ -180,6 +180,8 @@ class remote_actor {
   ///          failed.
   [[nodiscard]] virtual send_result send(byte_view message) = 0;
   virtual void when_writable(reply_to<bool> waiter) = 0;
+  /// Comes after `begin`, if the running proxy may have the receipt of a send for this payload.
+  virtual void add_receipt(message_writer& /*to*/, const void* /*payload*/) {}
   /// For the type of the last `begin`. Null unless the other node is known to lack some fields.
   [[nodiscard]] virtual const field_plan* lossy_plan() const noexcept { return nullptr; }
 };

@@ -37,15 +37,17 @@ void destroy_runner(void* slot) noexcept;
                                                      const std::string& id);
 [[nodiscard]] const actor_handle* peer_for(sharding::shard_runner& runner, shard_header& header,
                                            const std::string& id);
-void receive_parcel(sharding::shard_runner& runner, parcel_ptr parcel);
+// `sent` is the payload of the current message if that is of a send, and otherwise null.
+void receive_parcel(sharding::shard_runner& runner, parcel_ptr parcel, const void* sent = nullptr);
 
 // Not inline, so that the path to a local entity saves few registers.
 template <class Protocol, class Message>
-[[gnu::noinline]] void route_further(void* slot, routed<Message>& message) {
+[[gnu::noinline]] void route_further(void* slot, routed<Message>& message, bool is_send) {
   sharding::shard_runner& runner = *runner_slot::stored_in(slot);
   parcel_ptr parcel;
   try {
-    if (const actor_handle* const peer = detail::peer_for(runner, message.header, message.entity)) {
+    if (const actor_handle* const peer =
+            is_send ? nullptr : detail::peer_for(runner, message.header, message.entity)) {
       ref_access::make<shard_traffic<Protocol>>(*peer).tell(std::move(message));
       return;
     }
@@ -55,7 +57,7 @@ template <class Protocol, class Message>
     detail::report_failed_move();
     return;
   }
-  detail::receive_parcel(runner, std::move(parcel));
+  detail::receive_parcel(runner, std::move(parcel), is_send ? &message : nullptr);
 }
 
 template <class Protocol, class Message>
@@ -64,8 +66,8 @@ template <class Protocol, class Message>
   constexpr auto find = has_visible_ask<Message> ? &entity_for_request : &entity_for;
   const actor_handle* const entity =
       find(*runner_slot::stored_in(slot), message.header, message.entity);
-  if (entity == nullptr) {
-    detail::route_further<Protocol>(slot, message);
+  if (entity == nullptr || incoming->is_of_send()) {
+    detail::route_further<Protocol>(slot, message, incoming->is_of_send());
   } else {
     constexpr unsigned position = meta::index_of<messages_of<Protocol>, Message>;
     try {

@@ -16,6 +16,7 @@
 #include "casty/actor.hpp"
 #include "casty/core/detail/shared_function.hpp"
 #include "casty/remote/detail/protocol_descriptor.hpp"
+#include "casty/sharding/detail/entity_ask.hpp"
 #include "casty/sharding/detail/message_parcel.hpp"
 #include "casty/sharding/detail/shard_parcel.hpp"
 #include "casty/wire/schema.hpp"
@@ -70,6 +71,22 @@ struct shard_messages;
 template <class Protocol, class... Messages>
 struct shard_messages<Protocol, meta::type_list<Messages...>>
     : protocol<shard_flush, shard_flushed, shard_call, shard_event, routed<Messages>...> {};
+
+/// The work of `entity_ref::send`.
+template <class Protocol, class Message, class... Fields>
+[[nodiscard]] pending_send send_routed(const actor_handle& shard, const std::string& id,
+                                       Fields&&... fields) {
+  constexpr auto tag = static_cast<std::uint16_t>(
+      meta::index_of<messages_of<shard_messages<Protocol>>, routed<Message>>);
+  const auto build = [&](void* storage) {
+    detail::build_message<Message>(storage, std::forward<Fields>(fields)...);
+  };
+  const auto route = [&](void* storage) {
+    ::new (storage) routed<Message>{unaddressed(sender_kind::unknown, local_sender()), id,
+                                    detail::built<Message>(build)};
+  };
+  return {shard, detail::seal_with<routed<Message>>(shard, tag, route), send_target::shard};
+}
 
 /// Destroys a message that was sealed but not posted, and frees its envelope.
 class discarded_at_end {

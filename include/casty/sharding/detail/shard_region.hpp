@@ -54,6 +54,10 @@ struct entity_access {
     return entity_ref<Protocol>(shard, std::move(id));
   }
   template <class Protocol>
+  [[nodiscard]] static const actor_handle& shard_of(const entity_ref<Protocol>& entity) noexcept {
+    return entity.shard_;
+  }
+  template <class Protocol>
   static void write(wire::output_archive& to, const entity_ref<Protocol>& entity) {
     detail::write_entity(to, entity.shard_, entity.id_);
   }
@@ -71,7 +75,9 @@ template <class Protocol, class... Messages>
 [[nodiscard]] behavior<Protocol> forwarder_to(const entity_ref<Protocol>& entity,
                                               meta::type_list<Messages...> /*protocol*/) {
   return behaviors::receive<Protocol>([entity](Messages&& message) {
-    entity.tell(std::move(message));
+    auto tell = [&] { entity.tell(std::move(message)); };
+    detail::forward_to_shard(__builtin_addressof(message), entity_access::shard_of(entity), &tell,
+                             [](void* erased) { (*static_cast<decltype(tell)*>(erased))(); });
     return behaviors::same;
   }...);
 }
