@@ -41,7 +41,10 @@ BUGS = {
          "  if (messages_ != nullptr) {\n    messages_->seal(records);"),
     ],
     "a command without events stores no key": [
-        ("(request_.has_key() && deferred_", "(!BUG && request_.has_key() && deferred_"),
+        ("  if (keys_ != nullptr && (messages_ == nullptr ?",
+         "  if (BUG && !records.empty() && std::ranges::all_of(records, key_records::is_record)) {\n"
+         "    records.clear();\n    messages().stage_receipts();\n  }\n"
+         "  if (keys_ != nullptr && (messages_ == nullptr ?"),
     ],
     "a snapshot loses the keys": [
         ("keys_ == nullptr ? std::vector<stored_value>() :",

@@ -123,6 +123,7 @@ TEST_CASE("ddata/client/client: handlers finish their jobs before their node lea
 
 TEST_CASE("ddata/client/client: waits end with the termination, and a hung job delays it by 5 s") {
   with_data([](data_cluster& nodes) {
+    nodes.c.run_for(7s);  // a leave takes longer in a cluster that has just formed
     (void)nodes[2].queue<int>("q").enqueue(1);
     const auto hung = reserved(nodes[2].queue<int>("q").reserve());
     const casty::held_lock held = nodes[0].lock("l").hold().get();
@@ -135,7 +136,7 @@ TEST_CASE("ddata/client/client: waits end with the termination, and a hung job d
       return nodes.c.now() - start;
     };
 
-    CHECK(time_to_stop(1) < 3500ms);  // by the seed, an undelayed stop takes 1.5 to 3 s
+    CHECK(time_to_stop(1) < 3s);
     const casty::duration delayed = time_to_stop(2);
 
     CHECK(delayed >= 5s);
