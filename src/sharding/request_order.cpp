@@ -54,8 +54,7 @@ void request_order::note_success(position request) noexcept {
   for (position each = requests_.lower_bound(key{request->first.first, 0}); each != request;
        ++each) {
     detail::repeated_request& earlier = *each->second->request;
-    if (each->second->attempt.is(nullptr) && !earlier.is_urgent &&
-        earlier.origin == succeeded.origin) {
+    if (each->second->may_be_passed && !earlier.is_urgent && earlier.origin == succeeded.origin) {
       earlier.is_overtaken = true;
     }
   }

@@ -32,6 +32,7 @@ struct open_request {
   std::uint64_t path = 0;        // of `attempt`; 0: an earlier attempt has failed
   request_attempt attempt = {};  // the last one
   crash_suspicion suspicion = {};
+  bool may_be_passed = false;  // its attempt has failed, but the entity takes later ones
   bool awaits_replay = false;  // the entity has refused its last attempt for that reason
 };
 
@@ -41,7 +42,8 @@ struct open_request {
 ///     earlier attempt has failed. Otherwise it waits.
 ///  2. A retry waits until the later attempts have ended. After a failed write, the entity refuses
 ///     these attempts.
-///  3. If one of them succeeds nevertheless, the earlier requests of its sender are not retried.
+///  3. The entity cannot do that after a full mailbox, or for a request with a key. If a later
+///     attempt of the same sender succeeds then, the earlier request is not retried.
 ///
 /// @thread  The one of the shard actor.
 class request_order {

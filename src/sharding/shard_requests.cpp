@@ -216,6 +216,7 @@ void shard_requests::send(std::uint64_t number, open_request& sent, std::uint64_
   sent.epoch = epoch;
   sent.path = order_.path();
   sent.awaits_replay = false;
+  sent.may_be_passed = false;
   sent.ticks_to_wait = ticks_of_first_silence << std::min(sent.silences, doublings_max);
   route_(std::move(attempt));
 }
@@ -349,7 +350,12 @@ void shard_requests::ended(std::uint64_t number, errc failure, detail::failure_f
     }
     return;
   }
+  pause_after_failure(number, open, failure);
+}
+
+void shard_requests::pause_after_failure(std::uint64_t number, open_request& open, errc failure) {
   open.ticks_to_wait = std::min(1U << std::min(open.failures++, 4U), ticks_to_wait_max);
+  open.may_be_passed = failure == errc::mailbox_full || has_key(*open.request);
   order_.note_failure(order_.find(number, open));
   (void)end_attempt(open, failure);
 }

@@ -137,7 +137,9 @@ class feature_commands {
         seen->text += place.entity == "planners/log" ? e.text + ' ' : "";
       };
       // The results end with the process, so `on_reset` has no work. An import requires it.
-      return casty::shard_projection{.on_event = casty::on_positioned_event<Note>(add),
+      using events = casty::protocol<Note, casty::entity_erased>;
+      const auto keep = [](const casty::event_position& /*place*/, casty::entity_erased /*e*/) {};
+      return casty::shard_projection{.on_event = casty::on_positioned_event<events>(add, keep),
                                      .on_reset = [] {}};
     });
   }

@@ -122,6 +122,21 @@ TEST_CASE("sharding/awaited_parcel: sends keep their order and their limit while
   });
 }
 
+TEST_CASE("sharding/awaited_parcel: the callback of a send can start the next one") {
+  explore([](simulation::cluster& nodes, simulation::node& sender, World& world) {
+    const casty::entity_ref<Job> entity = world.entities.at(sender.number())["a"];
+    const std::function<void(errc)> send_next = [&](errc failure) {
+      if (failure == errc{} && world.sent < jobs) {
+        entity.send<Job>(world.sent++).then(send_next);
+      }
+    };
+    send_next({});
+    nodes.run_for(10s);
+
+    world.check_all_handled(0);
+  });
+}
+
 TEST_CASE("sharding/awaited_parcel: a send waits for the mailbox of a singleton") {
   explore([](simulation::cluster& nodes, simulation::node& sender, World& world) {
     world.feed(sender, world.singletons.at(sender.number()));

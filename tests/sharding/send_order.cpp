@@ -166,7 +166,7 @@ TEST_CASE("sharding/send_order: an actor's messages keep their order through an 
   });
 }
 
-TEST_CASE("sharding/send_order: a tell also waits for an ask by name, and for one with a key") {
+TEST_CASE("sharding/send_order: a tell also waits for an ask by name, also one with a key") {
   log_cluster t("postgresql://simulated");
   t.run([&t](simulation::cluster& c) {
     const casty::entity_ref<Log> entity = t.refs.at(0)["a"];
@@ -175,7 +175,7 @@ TEST_CASE("sharding/send_order: a tell also waits for an ask by name, and for on
 
     auto by_name = c[0].system().ask<Ask>(logs["a"], 1);
     entity.tell(Tell{2});
-    auto with_key = c[0].system().ask<Ask>(entity.once_for("key"), 3);
+    auto with_key = c[0].system().ask<Ask>(logs["a"].once_for("key"), 3);
     entity.tell(Tell{4});
     c.run_for(20ms);
     c.heal();

@@ -109,8 +109,8 @@ bool request_records::settle(const request_scope& request, const void* message,
   known.is_in_order = known.is_in_order || id.number == id.open_from;
   const auto applied = known.replies.find(id.number);
   if (id.number >= known.open_from && applied == known.replies.end()) {
-    const ask_state* const early =
-        known.is_in_order ? nullptr : request.operations().ask_of(message);
+    const bool may_pass = known.is_in_order || request.operations().message->is_urgent;
+    const ask_state* const early = may_pass ? nullptr : request.operations().ask_of(message);
     if (early != nullptr) {
       fail_ask(early, errc::unavailable, {failure_cause::out_of_order}, {});
     }

@@ -260,7 +260,8 @@ bool needs_receipt(const actor_handle& to) noexcept {
 bool try_send(envelope* message, send_target target) noexcept {
   const actor_handle to = receiver_of(message);
   if (!send_watch::is_active() && (target == send_target::shard || needs_receipt(to))) {
-    const bool is_own_mailbox = current_worker != nullptr && current_worker->running == to.actor;
+    const bool is_own_mailbox = current_worker != nullptr && current_worker->running == to.actor &&
+                                !is_relayed(message, target);
     if (!is_own_mailbox || !take_room(to.actor, message->operations->is_urgent)) {
       return false;
     }

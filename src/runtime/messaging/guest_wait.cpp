@@ -172,7 +172,8 @@ void await_permit(envelope* message, send_target target, std::coroutine_handle<>
   const cell* const running = actor_in_turn();
   const bool is_task_of_actor =
       running != nullptr && promise != nullptr && !promise->is_outside_of_actor;
-  if (is_task_of_actor || message->actor == running) {  // the second case throws
+  // The second case throws. A guest may run in the turn of a shard actor, but does not suspend it.
+  if (is_task_of_actor || (message->actor == running && target == send_target::actor)) {
     blocked = block_until_permit(message, target, waiting);
     return;
   }
