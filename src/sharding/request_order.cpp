@@ -13,7 +13,8 @@ bool request_order::is_in_turn(position request) const noexcept {
   if (request->second->request->is_urgent) {
     return true;
   }
-  for (auto each = request; each != requests_.begin() && (--each)->first.first == entity;) {
+  for (auto each = std::make_reverse_iterator(request);
+       each != requests_.rend() && each->first.first == entity; ++each) {
     if (const open_request& earlier = *each->second; !earlier.request->is_urgent) {
       // An entity that has replayed since refuses a request with a number that comes too early.
       return earlier.attempt.is(nullptr)

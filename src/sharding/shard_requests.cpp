@@ -355,7 +355,7 @@ void shard_requests::ended(std::uint64_t number, errc failure, detail::failure_f
 
 void shard_requests::pause_after_failure(std::uint64_t number, open_request& open, errc failure) {
   open.ticks_to_wait = std::min(1U << std::min(open.failures++, 4U), ticks_to_wait_max);
-  open.may_be_passed = failure == errc::mailbox_full || has_key(*open.request);
+  open.may_be_passed = true;
   order_.note_failure(order_.find(number, open));
   (void)end_attempt(open, failure);
 }
@@ -425,7 +425,9 @@ void shard_requests::tick(std::uint64_t epoch) {
         continue;
       }
     }
-    if (order_.is_in_turn(order_.find(number, each)) && each.suspicion.take_turn(owners_)) {
+    // The pauses after a crash pass together, but only a request that is sent may hold a turn.
+    const bool is_next = order_.is_in_turn(order_.find(number, each));
+    if ((is_next || !each.suspicion.is_suspect()) && each.suspicion.take_turn(owners_) && is_next) {
       send(number, each, epoch);
     } else {
       each.ticks_to_wait = 1;

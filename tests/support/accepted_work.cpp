@@ -18,13 +18,13 @@ namespace behaviors = casty::behaviors;
 namespace simulation = casty::simulation;
 
 // Only a `send` goes to the stations whose mailboxes have a capacity.
-enum class Station : std::uint8_t { actor, entity, outbox, pool, narrow_actor, narrow_entity };
+enum class station : std::uint8_t { actor, entity, outbox, pool, narrow_actor, narrow_entity };
 constexpr std::uint64_t stations = 6;
 constexpr std::uint64_t unbounded_stations = 3;
 
 /// The last station is the next one.
 struct Hop {
-  std::vector<Station> route;
+  std::vector<station> route;
 };
 struct Credit {
   casty::reply_to<casty::done> reply_to;
@@ -46,29 +46,29 @@ constexpr std::uint64_t entities = 3;
 struct node_refs {
   casty::sharded_ref<Relay> relays;
   casty::sharded_ref<Hop> narrow_relays;
-  std::map<Station, casty::actor_ref<Hop>> actors = {};
+  std::map<station, casty::actor_ref<Hop>> actors = {};
 };
 
 struct world {
   [[nodiscard]] std::string any_id() { return std::to_string(next_id++ % entities); }
 
   void tell(unsigned node, Hop message) {
-    const Station next = message.route.back();
+    const station next = message.route.back();
     message.route.pop_back();
     const node_refs& own = refs.at(node);
-    if (next == Station::actor) {
+    if (next == station::actor) {
       own.actors.at(next).tell(std::move(message));
-    } else if (next == Station::entity) {
+    } else if (next == station::entity) {
       own.relays[any_id()].tell(std::move(message));
     } else {
       own.relays[any_id()].tell(Pay{});
     }
   }
   [[nodiscard]] casty::pending_send send(unsigned node, Hop message) {
-    const Station next = message.route.back();
+    const station next = message.route.back();
     message.route.pop_back();
     const node_refs& own = refs.at(node);
-    return next == Station::narrow_entity
+    return next == station::narrow_entity
                ? own.narrow_relays[any_id()].send<Hop>(std::move(message.route))
                : own.actors.at(next).send<Hop>(std::move(message.route));
   }
@@ -83,7 +83,7 @@ struct world {
   bool is_closed = true;  // the handler of `Credit` returns an error
 };
 
-bool needs_send(Station next) { return static_cast<std::uint64_t>(next) >= unbounded_stations; }
+bool needs_send(station next) { return static_cast<std::uint64_t>(next) >= unbounded_stations; }
 
 casty::task<void> pass_on(world* all, unsigned node, Hop message) {
   if (!needs_send(message.route.back())) {
@@ -123,7 +123,7 @@ casty::entity_behavior<Relay> relay(world& all, unsigned node) {
             ++all.handled;
             if (!m.route.empty()) {
               if (needs_send(m.route.back())) {  // this handler cannot wait
-                m.route.push_back(Station::actor);
+                m.route.push_back(station::actor);
               }
               ++all.accepted;
               all.tell(node, std::move(m));
@@ -156,10 +156,10 @@ void start_node(simulation::node& node, world& all) {
       system.host(relays, relay(all, own), {.num_shards = 4}),
       system.spawn(behaviors::sharded(narrow_relay, {.num_shards = 4, .mailbox = narrow.mailbox}),
                    narrow_relays)};
-  made.actors.emplace(Station::actor, system.spawn(slow_station(all, own)));
-  made.actors.emplace(Station::narrow_actor, system.spawn(slow_station(all, own), narrow));
+  made.actors.emplace(station::actor, system.spawn(slow_station(all, own)));
+  made.actors.emplace(station::narrow_actor, system.spawn(slow_station(all, own), narrow));
   made.actors.emplace(
-      Station::pool, system.spawn(behaviors::pool(2, slow_station(all, own), {.routees = narrow})));
+      station::pool, system.spawn(behaviors::pool(2, slow_station(all, own), {.routees = narrow})));
   all.refs.insert_or_assign(own, std::move(made));
   system.started();
 }
@@ -169,9 +169,9 @@ void start_node(simulation::node& node, world& all) {
 Hop random_hop(const simulation::cluster& nodes) {
   Hop made;
   for (std::uint64_t length = nodes.below(6); made.route.size() < length;) {
-    const auto next = static_cast<Station>(nodes.below(stations));
+    const auto next = static_cast<station>(nodes.below(stations));
     if (needs_send(next) && !made.route.empty()) {
-      made.route.push_back(Station::actor);
+      made.route.push_back(station::actor);
     }
     made.route.push_back(next);
   }
@@ -183,7 +183,7 @@ void run_scenario(simulation::cluster& nodes, world& all) {
   for (unsigned node = 0; node < nodes.size(); ++node) {
     for (int count = 0; count < 30; ++count) {
       ++all.accepted;
-      all.refs.at(node).actors.at(Station::actor).tell(random_hop(nodes));
+      all.refs.at(node).actors.at(station::actor).tell(random_hop(nodes));
     }
   }
   nodes.run_for(casty::duration::milliseconds(static_cast<std::int64_t>(nodes.below(200))));

@@ -42,7 +42,8 @@ BUGS = {
     ],
     "a command without events stores no key": [
         ("  if (keys_ != nullptr && (messages_ == nullptr ?",
-         "  if (BUG && !records.empty() && std::ranges::all_of(records, key_records::is_record)) {\n"
+         "  if (BUG && !records.empty() &&\n"
+         "      std::ranges::all_of(records, key_records::is_record)) {\n"
          "    records.clear();\n    messages().stage_receipts();\n  }\n"
          "  if (keys_ != nullptr && (messages_ == nullptr ?"),
     ],

@@ -231,7 +231,7 @@ void on_blocked_send(worker& worker, cell* actor, blocked_send& made) noexcept {
   } else if ((actor->flags & bounded) == 0) {
     accept_send(worker, made);
   } else {
-    std::list<blocked_send>& blocked = actor->rare->bound->class_of(is_urgent).blocked_sends;
+    const std::list<blocked_send>& blocked = actor->rare->bound->class_of(is_urgent).blocked_sends;
     if (!blocked.empty()) {
       accept_blocked_sends(worker, actor, is_urgent);
     }
