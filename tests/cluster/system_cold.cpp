@@ -70,12 +70,12 @@ struct Begin {
   casty::reply_to<std::uint32_t> reply_to;
 };
 behavior<Begin> sender(std::uint32_t self) {
-  return behaviors::receive<Begin>([self](const Begin& m) -> casty::task<behavior<Begin>> {
+  return behaviors::receive<Begin>([self](const Begin& m) {
     for (std::uint32_t number = 0; number < lines_each; ++number) {
-      co_await m.to.send<Line>(self, number, "hello");
+      m.to.tell<Line>(self, number, "hello");
     }
     m.reply_to.tell(lines_each);
-    co_return behaviors::same;
+    return behaviors::same;
   });
 }
 
