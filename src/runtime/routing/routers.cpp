@@ -38,8 +38,8 @@ constexpr std::size_t choices = 16;
 
 constexpr std::uint64_t golden = 0x9E3779B97F4A7C15U;
 
-// What a router waits for. A routee gets no message while the receipt of a send to it is open,
-// because that message could overtake the send.
+// The reason for which a router waits for a routee. A routee gets no message while the receipt of a
+// send to it is open, because that message could overtake the send.
 enum class awaited_room : std::uint8_t { ordinary, urgent, receipt };
 
 // The state of a router. Threads: the worker of its actor.
