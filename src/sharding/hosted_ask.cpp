@@ -28,7 +28,7 @@ void start_hosted_ask(ask_state* ask, const actor_handle& shard,
   set_timeout(ask, request->deadline);
   request->sender = sender;
   request->is_urgent = is_urgent;
-  request->avoids_backlog = !is_urgent;
+  request->is_ordinary = !is_urgent;
   request->replaces_plain_ask = true;
   start_request(shard, std::move(request));
 }

@@ -17,9 +17,9 @@ bool request_order::is_in_turn(position request) const noexcept {
        each != requests_.rend() && each->first.first == entity; ++each) {
     if (const open_request& earlier = *each->second; !earlier.request->is_urgent) {
       // An entity that has replayed since refuses a request with a number that comes too early.
-      return earlier.attempt.is(nullptr)
-                 ? earlier.awaits_replay && request->second->request->key.schema == 0
-                 : earlier.path == path_;
+      const bool may_pass = earlier.setback == request_setback::awaits_replay &&
+                            request->second->request->key.schema == 0;
+      return earlier.attempt.is(nullptr) ? may_pass : earlier.path == path_;
     }
   }
   if (request->second->failures == 0) {
@@ -55,7 +55,8 @@ void request_order::note_success(position request) noexcept {
   for (position each = requests_.lower_bound(key{request->first.first, 0}); each != request;
        ++each) {
     detail::repeated_request& earlier = *each->second->request;
-    if (each->second->may_be_passed && !earlier.is_urgent && earlier.origin == succeeded.origin) {
+    if (each->second->setback == request_setback::failed && !earlier.is_urgent &&
+        earlier.origin == succeeded.origin) {
       earlier.is_overtaken = true;
     }
   }

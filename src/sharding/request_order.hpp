@@ -17,6 +17,13 @@
 
 namespace casty::sharding {
 
+/// Why a request waits for its next attempt, as far as that matters for later requests.
+enum class request_setback : std::uint8_t {
+  none,
+  failed,        ///< the entity may take later attempts nevertheless
+  awaits_replay  ///< the entity has refused the attempt for that reason
+};
+
 /// A request of `shard_requests` that has not ended.
 struct open_request {
   /// The next tick would send it.
@@ -32,8 +39,7 @@ struct open_request {
   std::uint64_t path = 0;        // of `attempt`; 0: an earlier attempt has failed
   request_attempt attempt = {};  // the last one
   crash_suspicion suspicion = {};
-  bool may_be_passed = false;  // its attempt has failed, but the entity takes later ones
-  bool awaits_replay = false;  // the entity has refused its last attempt for that reason
+  request_setback setback = request_setback::none;  // of the last attempt
 };
 
 /// The requests with a number, by their entity. Urgent ones are outside of these rules:
@@ -42,8 +48,8 @@ struct open_request {
 ///     earlier attempt has failed. Otherwise it waits.
 ///  2. A retry waits until the later attempts have ended. After a failed write, the entity refuses
 ///     these attempts.
-///  3. The entity cannot do that after a full mailbox, or for a request with a key. If a later
-///     attempt of the same sender succeeds then, the earlier request is not retried.
+///  3. The entity cannot refuse them after every failure, as after a full mailbox. If one of the
+///     same sender succeeds, the request that has failed is not retried.
 ///
 /// @thread  The one of the shard actor.
 class request_order {

@@ -81,7 +81,7 @@ bool send_order::must_wait(std::uint64_t sender, std::string_view id) noexcept t
 
 void send_order::pass_on(std::unique_ptr<repeated_request> request, ordered_entity* entity) {
   // An entity of the other form may stash an `exactly_once` request until a later tell.
-  if (request->avoids_backlog) {
+  if (request->is_ordinary) {
     if (entity != nullptr) {
       ++entity->open_counts[request->origin];
       request->ordered = entity;

@@ -93,7 +93,7 @@ errc shard_requests::refusal_of_wait(repeated_request& request) {
   if (!request.replaces_plain_ask && waiting_.size() >= limit_for(request, waiting_max)) {
     return errc::mailbox_full;
   }
-  if (request.avoids_backlog && has_stood_for(ticks_until(request.deadline) / 5)) {
+  if (request.is_ordinary && has_stood_for(ticks_until(request.deadline) / 5)) {
     return errc::overloaded;
   }
   return !request.replaces_plain_ask || host_.limits().may_wait(request) ? errc{}
@@ -215,8 +215,7 @@ void shard_requests::send(std::uint64_t number, open_request& sent, std::uint64_
   sent.suspicion.begin_attempt(owners_);
   sent.epoch = epoch;
   sent.path = order_.path();
-  sent.awaits_replay = false;
-  sent.may_be_passed = false;
+  sent.setback = request_setback::none;
   sent.ticks_to_wait = ticks_of_first_silence << std::min(sent.silences, doublings_max);
   route_(std::move(attempt));
 }
@@ -309,7 +308,7 @@ void shard_requests::ended(std::uint64_t number, errc failure, detail::failure_f
     // After an attempt with an unknown outcome, `overloaded` would promise too much.
     if (open.failures != 0 || can_wait(open, duration::seconds(facts.retry_after_seconds))) {
       open.ticks_to_wait = ticks_to_wait_max;
-      open.awaits_replay = true;
+      open.setback = request_setback::awaits_replay;
       order_.note_failure(order_.find(number, open));
       (void)end_attempt(open, errc::overloaded);
       return;
@@ -355,7 +354,7 @@ void shard_requests::ended(std::uint64_t number, errc failure, detail::failure_f
 
 void shard_requests::pause_after_failure(std::uint64_t number, open_request& open, errc failure) {
   open.ticks_to_wait = std::min(1U << std::min(open.failures++, 4U), ticks_to_wait_max);
-  open.may_be_passed = true;
+  open.setback = request_setback::failed;
   order_.note_failure(order_.find(number, open));
   (void)end_attempt(open, failure);
 }

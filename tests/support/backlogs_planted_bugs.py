@@ -57,7 +57,7 @@ BUGS = {
         ("if (!request.replaces_plain_ask && ", "if (!BUG && !request.replaces_plain_ask && "),
     ],
     "a standing queue of a sender refuses nothing": [
-        ("request.avoids_backlog && ", "!BUG && request.avoids_backlog && "),
+        ("request.is_ordinary && ", "!BUG && request.is_ordinary && "),
     ],
     "a sender sends late requests": [
         ("return is_late &&", "return !BUG && is_late &&"),

@@ -115,7 +115,7 @@ template <template <class> class Ask, class Protocol, class Message, class Asker
       sent->sender = detail::kind_of_asker(asker);
       sent->key = complete;
       sent->is_urgent = marked_urgent<Message>;
-      sent->avoids_backlog = route.type.protocol != nullptr && !marked_urgent<Message>;
+      sent->is_ordinary = route.type.protocol != nullptr && !marked_urgent<Message>;
       if (shard.actor != nullptr) {
         detail::start_request(shard, std::move(sent));
       } else {
