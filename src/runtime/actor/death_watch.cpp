@@ -155,9 +155,10 @@ void end_watches(cell* watcher, const ending_work& ending) noexcept {
   }
   const auto& children = watcher->rare->states->children;
   const watch_table& table = *watcher->rare->watched;
-  std::vector<actor_handle> candidates = table.by_stamp.since(ending.oldest());
-  if (ending.oldest() == 0) {
-    candidates.clear();
+  std::vector<actor_handle> candidates;
+  if (ending.oldest() != 0) {
+    candidates = table.by_stamp.since(ending.oldest());
+  } else {
     for (const auto& [actor, watch] : table) {
       candidates.push_back(watch_table::handle_with(actor));
     }
