@@ -25,6 +25,7 @@ struct entity_work {
   // For operators.
   std::uint32_t deliveries = 0;
   std::uint32_t poison_reminders = 0;
+  bool has_calls = false;  // open ones, whose pause a new owner ends
 
   friend bool operator==(const entity_work&, const entity_work&) = default;
 };

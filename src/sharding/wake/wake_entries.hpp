@@ -72,6 +72,8 @@ class wake_entries {
   [[nodiscard]] wake_ticket announce(const std::string& entity, wall_ms due, bool has_deliveries);
   /// Wakes the entity by this time. The entry is stored later.
   void hasten(const std::string& entity, wall_ms due);
+  /// Ends the pauses that a former owner has chosen for calls to the outside.
+  void hasten_calls(wall_ms now);
   /// Ends the backoff of all entities with open deliveries or poison reminders.
   void hasten_retries(wall_ms now);
   /// If the clock has jumped back, all entities wake to correct their intervals.
