@@ -30,20 +30,21 @@ std::size_t usual_bucket_count(std::size_t size) {
 
 }  // namespace
 
-table_layouts::table_layouts(std::vector<std::uint64_t> bucket_counts) noexcept
-    : outer_(std::exchange(newest_layouts, this)), bucket_counts_(std::move(bucket_counts)) {}
+table_layouts::table_layouts(std::vector<table_layout> tables) noexcept
+    : outer_(std::exchange(newest_layouts, this)), tables_(std::move(tables)) {}
 
 table_layouts::~table_layouts() { newest_layouts = outer_; }
 
 table_layouts* table_layouts::current() noexcept { return newest_layouts; }
 
-void table_layouts::add_encoded(std::size_t size, std::size_t bucket_count) {
-  bucket_counts_.push_back(bucket_count);
-  are_usual_ = are_usual_ && bucket_count == usual_bucket_count(size);
+void table_layouts::add_encoded(std::size_t size, table_layout layout) {
+  tables_.push_back(layout);
+  are_usual_ = are_usual_ && layout.bucket_count == usual_bucket_count(size) &&
+               layout.max_load_factor == table_layout().max_load_factor;
 }
 
-std::size_t table_layouts::take_bucket_count() noexcept {
-  return taken_ < bucket_counts_.size() ? bucket_counts_[taken_++] : 0;
+table_layout table_layouts::take_next() noexcept {
+  return taken_ < tables_.size() ? tables_[taken_++] : table_layout();
 }
 
 }  // namespace casty::wire::detail

@@ -152,7 +152,7 @@ void save_table(Archive& archive, const Table& table) {
   if (!archive.value().is_stored) {
     detail::check_collisions(table);
   } else if (table_layouts* const layouts = table_layouts::current()) {
-    layouts->add_encoded(table.size(), table.bucket_count());
+    layouts->add_encoded(table.size(), {table.bucket_count(), table.max_load_factor()});
   }
   if (sorted_tables* const sorter = sorted_tables::current();
       sorter != nullptr && table.size() > 1) {
@@ -176,9 +176,11 @@ template <class Table, class Inserted>
 // all others. The elements keep their addresses.
 template <class Table>
 void restore_order(Table& table, const std::vector<const typename Table::key_type*>& keys,
-                   std::size_t bucket_count) {
+                   table_layout layout) {
   Table ordered(0, table.hash_function(), table.key_eq(), table.get_allocator());
-  if (const std::size_t count = bucket_count != 0 ? bucket_count : table.bucket_count();
+  ordered.max_load_factor(layout.max_load_factor);
+  if (const std::size_t count =
+          layout.bucket_count != 0 ? layout.bucket_count : table.bucket_count();
       count > 1) {
     ordered.rehash(count);
   }
@@ -193,7 +195,7 @@ void load_table(Archive& archive, Table& table) {
   table.clear();
   const bool has_limits = !archive.value().is_stored;
   table_layouts* const layouts = has_limits ? nullptr : table_layouts::current();
-  const std::size_t bucket_count = layouts == nullptr ? 0 : layouts->take_bucket_count();
+  const table_layout layout = layouts == nullptr ? table_layout() : layouts->take_next();
   std::vector<const typename Table::key_type*> keys;
   const std::size_t count = byte_reader(archive.bytes()).read_count();
   collision_budget budget{free_collisions + collisions_a_key_max * count};
@@ -227,7 +229,7 @@ void load_table(Archive& archive, Table& table) {
     }
   });
   if (layouts != nullptr) {
-    detail::restore_order(table, keys, bucket_count);
+    detail::restore_order(table, keys, layout);
   }
   // The last growth of the table may have moved earlier keys into one bucket.
   while (has_limits && table.size() > bucket_keys_max && detail::has_long_bucket(table)) {

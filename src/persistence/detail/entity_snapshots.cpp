@@ -194,9 +194,9 @@ task<void> entity_snapshots::begin_with(entity_base& entity, entity_log& log,
     is_rebuilt_ = true;
     newest = *std::move(rebuilt);
   }
-  std::vector<std::uint64_t> bucket_counts;
+  std::vector<wire::detail::table_layout> tables;
   if (own) {
-    bucket_counts = take_bucket_counts(newest.state, *own);
+    tables = take_tables(newest.state, *own);
   }
   const std::optional<stored_type> cached = state_in_cache(newest.state.type);
   set_size(entity, newest.state);
@@ -218,7 +218,7 @@ task<void> entity_snapshots::begin_with(entity_base& entity, entity_log& log,
       warn_of_permanent_snapshot(entity, log);
     }
   }
-  auto loading = load(entity, log, newest, std::move(bucket_counts));
+  auto loading = load(entity, log, newest, std::move(tables));
   co_await loading;
 }
 
@@ -251,7 +251,7 @@ bool entity_snapshots::load_provisionally(entity_base& entity, entity_log& log,
 // `unreadable_snapshot` if decoding fails for another reason.
 task<void> entity_snapshots::load(entity_base& entity, entity_log& log,
                                   const stored_snapshot& snapshot,
-                                  std::vector<std::uint64_t> bucket_counts) {
+                                  std::vector<wire::detail::table_layout> tables) {
   if (is_erased_event(snapshot.state)) {
     log.continue_after(snapshot.sequence - 1);  // the replay begins with that event
     co_return;
@@ -277,7 +277,7 @@ task<void> entity_snapshots::load(entity_base& entity, entity_log& log,
   std::string_view lost;
   try {
     const wire::detail::lost_fields_watch watch;
-    decode_with_tables(codec, entity.state(), snapshot, std::move(bucket_counts), outdated.entity);
+    decode_with_tables(codec, entity.state(), snapshot, std::move(tables), outdated.entity);
     lost = watch.found();
   } catch (const error& failure) {
     if (is_outdated && failure.code() == errc::schema_mismatch) {
@@ -392,7 +392,7 @@ task<errc> entity_snapshots::save(entity_base& entity, entity_log& log, std::uin
       state.value.type = entity.instance()->kind->provisional_cache.value_or(*cache);
     } else if (cache) {
       return stored_snapshot{sequence, as_cache(std::move(state), *cache)};
-    } else if (!state.bucket_counts.empty()) {
+    } else if (!state.tables.empty()) {
       without_buckets = {sequence, state.value};
     }
     return stored_snapshot{sequence, std::move(state.value)};

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "casty/persistence/detail/entity_base.hpp"
+#include "casty/wire/detail/table_layouts.hpp"
 #include "persistence/log/entity_log.hpp"
 
 namespace casty::detail {
@@ -84,7 +85,7 @@ class entity_snapshots {
                                         stored_snapshot& snapshot);
   [[nodiscard]] task<void> load(entity_base& entity, entity_log& log,
                                 const stored_snapshot& snapshot,
-                                std::vector<std::uint64_t> bucket_counts);
+                                std::vector<wire::detail::table_layout> tables);
   /// For a snapshot that has been saved.
   [[nodiscard]] task<void> delete_old_events(const entity_base& entity, entity_log& log,
                                              std::uint64_t sequence);

@@ -33,9 +33,9 @@ const state_codec& codec_of(const replay_source& source) noexcept {
 }
 
 // Loading or saving the real snapshot reports the exceptions that these three functions swallow.
-std::optional<stored_snapshot> encoded(const replay_source& source, const spare_replay& replay) {
+std::optional<encoded_state> encoded(const replay_source& source, const spare_replay& replay) {
   try {
-    return stored_snapshot{replay.sequence(), codec_of(source).save(replay.state())};
+    return encode_with_tables(codec_of(source), replay.state());
   } catch (...) {
     return std::nullopt;
   }
@@ -54,8 +54,9 @@ std::optional<state_hash> hash_of_snapshot(const replay_source& source,
 }
 
 std::optional<decoded_state> decoded(const replay_source& source, const spare_replay& replay) {
-  const std::optional<stored_snapshot> snapshot = encoded(source, replay);
-  const auto hash = snapshot ? hash_of_snapshot(source, *snapshot) : std::nullopt;
+  std::optional<encoded_state> state = encoded(source, replay);
+  const auto hash =
+      state ? hash_of_snapshot(source, {replay.sequence(), std::move(state->value)}) : std::nullopt;
   if (!hash) {
     return std::nullopt;
   }
@@ -107,12 +108,12 @@ task<reviewed_snapshot> with_replacement(const replay_source* source, spare_repl
     }
   }
   const std::optional<stored_type>& cache = source->instance.kind->cache;
-  if (!cache || !encoded(*source, *replay)) {
+  std::optional<encoded_state> state = cache ? encoded(*source, *replay) : std::nullopt;
+  if (!cache || !state) {
     co_return reviewed_snapshot();
   }
-  encoded_state state = encode_with_tables(codec_of(*source), replay->state());
   co_return reviewed_snapshot{
-      finding, stored_snapshot{replay->sequence(), as_cache(std::move(state), *cache)}};
+      finding, stored_snapshot{replay->sequence(), as_cache(std::move(*state), *cache)}};
 }
 
 // `first` differs from the snapshot. That proves nothing unless a second replay agrees. That one
@@ -153,7 +154,7 @@ task<reviewed_snapshot> review_snapshot(const replay_source* source) {
     co_return without_state(replay);
   }
   if (kind.cache) {
-    (void)take_bucket_counts(stored->state, *kind.cache);
+    (void)take_tables(stored->state, *kind.cache);
   }
   if (!kind.cache || !is_same_cache(stored->state.type, *kind.cache)) {
     auto replacing = with_replacement(source, &replay, snapshot_finding::discarded);

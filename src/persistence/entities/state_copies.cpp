@@ -15,7 +15,7 @@ struct state_with_tables {
   static constexpr fixed_name stored_name{"casty.state_with_tables"};
 
   std::vector<std::byte> state;
-  std::vector<std::uint64_t> bucket_counts;
+  std::vector<wire::detail::table_layout> tables;
 };
 
 namespace {
@@ -31,22 +31,22 @@ encoded_state encode_with_tables(const state_codec& codec, const void* state) {
   wire::detail::table_layouts layouts;
   encoded_state encoded{codec.save(state)};
   if (!layouts.are_usual()) {
-    encoded.bucket_counts = layouts.bucket_counts();
+    encoded.tables = layouts.tables();
   }
   return encoded;
 }
 
 void decode_with_tables(const state_codec& codec, void* state, const stored_snapshot& snapshot,
-                        std::vector<std::uint64_t> bucket_counts, std::string_view entity) {
+                        std::vector<wire::detail::table_layout> tables, std::string_view entity) {
   // NOLINTNEXTLINE(misc-const-correctness): the decoder changes it
-  wire::detail::table_layouts layouts(std::move(bucket_counts));
+  wire::detail::table_layouts layouts(std::move(tables));
   codec.load(state, snapshot, entity);
 }
 
 // A class may be unable to encode its initial value, but able to encode later ones.
 bool reload_state(const state_codec& codec, void* state, std::string_view entity) noexcept try {
   encoded_state encoded = encode_with_tables(codec, state);
-  decode_with_tables(codec, state, {0, std::move(encoded.value)}, std::move(encoded.bucket_counts),
+  decode_with_tables(codec, state, {0, std::move(encoded.value)}, std::move(encoded.tables),
                      entity);
   return true;
 } catch (...) {
@@ -54,14 +54,15 @@ bool reload_state(const state_codec& codec, void* state, std::string_view entity
 }
 
 stored_value as_cache(encoded_state state, const stored_type& cache) {
-  if (state.bucket_counts.empty()) {
+  if (state.tables.empty()) {
     return {cache, std::move(state.value.bytes)};
   }
-  const state_with_tables whole{std::move(state.value.bytes), std::move(state.bucket_counts)};
+  const state_with_tables whole{std::move(state.value.bytes), std::move(state.tables)};
   return {label_with_tables(cache), stored_value::of(whole).bytes};
 }
 
-std::vector<std::uint64_t> take_bucket_counts(stored_value& snapshot, const stored_type& cache) {
+std::vector<wire::detail::table_layout> take_tables(stored_value& snapshot,
+                                                    const stored_type& cache) {
   if (!snapshot.type.label().name.ends_with(state_with_tables::stored_name.text) ||
       snapshot.type != label_with_tables(cache)) {
     return {};
@@ -69,7 +70,7 @@ std::vector<std::uint64_t> take_bucket_counts(stored_value& snapshot, const stor
   auto whole = wire::decode_stored<state_with_tables>(stored_type::of<state_with_tables>().label(),
                                                       snapshot.bytes);
   snapshot = {cache, std::move(whole.state)};
-  return std::move(whole.bucket_counts);
+  return std::move(whole.tables);
 }
 
 }  // namespace casty::detail

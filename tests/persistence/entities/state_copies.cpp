@@ -101,6 +101,9 @@ void apply(Tables& tables, Changed e) {
     tables.members.erase(-e.number);
     return;
   }
+  if (tables.members.empty() && e.number % 2 == 0) {
+    tables.members.max_load_factor(0.5F);
+  }
   (void)tables.members[e.number];
   tables.members.begin()->second.insert(std::string(static_cast<std::size_t>(e.number % 29), 'x'));
 }

@@ -9,13 +9,18 @@
 
 namespace casty::wire::detail {
 
-/// While this object exists, its thread records the bucket counts of the tables that it encodes,
-/// and restores the order of those that it decodes.
+/// Snapshots contain it.
+struct table_layout {
+  std::uint64_t bucket_count = 0;  // 0: that of a table from which nothing was ever removed
+  float max_load_factor = 1;
+};
+
+/// While this object exists, its thread records the layouts of the tables that it encodes, and
+/// restores the order of those that it decodes.
 class table_layouts {
  public:
-  /// @param bucket_counts  For decoding. Without them, a table gets its usual number of buckets:
-  ///                       that of a table from which nothing was ever removed.
-  explicit table_layouts(std::vector<std::uint64_t> bucket_counts = {}) noexcept;
+  /// @param tables  For decoding. Without them, each table gets the usual layout.
+  explicit table_layouts(std::vector<table_layout> tables = {}) noexcept;
   table_layouts(const table_layouts&) = delete;
   table_layouts& operator=(const table_layouts&) = delete;
   table_layouts(table_layouts&&) = delete;
@@ -25,18 +30,16 @@ class table_layouts {
   /// The newest object of this thread, or null.
   [[nodiscard]] static table_layouts* current() noexcept;
 
-  void add_encoded(std::size_t size, std::size_t bucket_count);
-  /// Whether decoding needs no `bucket_counts`.
+  void add_encoded(std::size_t size, table_layout layout);
+  /// Whether decoding needs no `tables`.
   [[nodiscard]] bool are_usual() const noexcept { return are_usual_; }
-  [[nodiscard]] const std::vector<std::uint64_t>& bucket_counts() const noexcept {
-    return bucket_counts_;
-  }
-  /// For the next table that is decoded. 0: the usual number.
-  [[nodiscard]] std::size_t take_bucket_count() noexcept;
+  [[nodiscard]] const std::vector<table_layout>& tables() const noexcept { return tables_; }
+  /// For the next table that is decoded.
+  [[nodiscard]] table_layout take_next() noexcept;
 
  private:
   table_layouts* outer_;
-  std::vector<std::uint64_t> bucket_counts_;
+  std::vector<table_layout> tables_;
   std::size_t taken_ = 0;
   bool are_usual_ = true;
 };
