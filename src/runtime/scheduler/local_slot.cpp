@@ -409,6 +409,12 @@ worker* local_slot::announce_spawn(std::uint64_t id) noexcept {
   return id_ == id && tenant_.state == phase::open && inbox_.announce_actors() ? worker_ : nullptr;
 }
 
+worker* local_slot::attended_worker() noexcept {
+  const slot_lock lock(mutex_);
+  const bool has_thread = (is_stepped_ || tenant_.thread != nullptr) && !is_neglected();
+  return id_ != 0 && tenant_.state == phase::open && has_thread ? worker_ : nullptr;
+}
+
 std::optional<worker_count> local_slot::count(duration sleep_limit) noexcept {
   const slot_lock lock(mutex_);
   if (worker_ == nullptr || (is_running() && !is_neglected())) {

@@ -53,6 +53,8 @@ class local_slot final : public loop_duty,
 
   /// Null if the worker is stopping. Otherwise it does not end before `count_arrival` of its inbox.
   [[nodiscard]] worker* announce_spawn(std::uint64_t id) noexcept;
+  /// Null if the worker is stopping, or has no thread that could run it.
+  [[nodiscard]] worker* attended_worker() noexcept;
   /// The counters for a drain. Nothing while the worker runs, or has to run.
   [[nodiscard]] std::optional<worker_count> count(duration sleep_limit) noexcept;
   /// True while the termination should wait for the actors to stop. If the worker has no thread any

@@ -68,6 +68,16 @@ std::vector<worker*> local_workers::workers() const {
   return listed;
 }
 
+std::vector<worker*> local_workers::attended_workers() const {
+  std::vector<worker*> attended;
+  for (const auto& each : slots()) {
+    if (worker* const served = each->attended_worker()) {
+      attended.push_back(served);
+    }
+  }
+  return attended;
+}
+
 worker& local_workers::announce_spawn(std::uint64_t id) {
   const std::lock_guard lock(mutex_);
   for (const auto& each : slots_) {

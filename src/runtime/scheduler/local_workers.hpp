@@ -39,6 +39,8 @@ class local_workers {
   /// True if the system has never had a local worker.
   [[nodiscard]] bool empty() const noexcept { return is_empty_.load(std::memory_order_acquire); }
   [[nodiscard]] std::vector<worker*> workers() const;
+  /// Those with a living thread that runs them.
+  [[nodiscard]] std::vector<worker*> attended_workers() const;
 
   /// See `local_slot::announce_spawn`.
   ///

@@ -33,7 +33,7 @@ constexpr unsigned passes_under_load_max = 2;
 [[nodiscard]] bool is_program_idle(engine& system, duration until, duration sleep_limit) {
   bool is_busy = false;
   const bool is_complete =
-      visit_program(system, until, [&](const cell& actor, std::uint64_t mailbox) {
+      visit_program(system, {}, until, [&](const cell& actor, std::uint64_t mailbox) {
         is_busy = is_busy || has_work(actor, mailbox, sleep_limit);
       });
   std::vector<worker_count> of_locals;
@@ -54,7 +54,7 @@ constexpr unsigned passes_under_load_max = 2;
 
 }  // namespace
 
-bool visit_program(engine& system, duration until,
+bool visit_program(engine& system, std::span<worker* const> locals, duration until,
                    const std::function<void(const cell&, std::uint64_t)>& visit) {
   const completion ended(system);
   auto running = std::make_shared<census>(
@@ -71,6 +71,9 @@ bool visit_program(engine& system, duration until,
         system.performer_on(*each).empty()) {
       begin_census(running, *each->inbox);
     }
+  }
+  for (const worker* const each : locals) {
+    begin_census(running, *each->inbox);
   }
   const std::weak_ptr<census> unfinished = std::exchange(running, nullptr);
   const bool is_complete = ended.wait(until);

@@ -7,6 +7,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <span>
 
 #include "runtime/scheduler/census.hpp"
 #include "runtime/system/engine.hpp"
@@ -19,9 +21,11 @@ enum class rest : std::uint8_t {
   none,        ///< the time is over
 };
 
-/// Visits the program's actors, without entities and the actors of local workers. The size of the
-/// mailbox is the second argument of `visit`. False if some workers have not replied in time.
-bool visit_program(engine& system, duration until,
+/// Visits the program's actors, without entities. The size of the mailbox is the second argument of
+/// `visit`. False if some workers have not replied in time.
+///
+/// @param locals  The local workers whose top-level actors are visited, too.
+bool visit_program(engine& system, std::span<worker* const> locals, duration until,
                    const std::function<void(const cell&, std::uint64_t)>& visit);
 
 /// Handlers that sleep beyond `sleep_limit` are not waited for.

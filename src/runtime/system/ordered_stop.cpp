@@ -149,15 +149,16 @@ bool stop_in_order(engine& system, std::uint64_t older_ones, duration until) {
   hooked_families families;
   std::unordered_set<const cell*> top_level_of_program;
   const duration half = duration::nanoseconds((until - system.now()).count() / 2);
-  const bool is_complete =
-      visit_program(system, system.now() + half, [&](const cell& actor, std::uint64_t /*mailbox*/) {
-        if (actor.parent == nullptr && actor.rare != nullptr) {
-          top_level_of_program.insert(&actor);
-        }
-        if (has_stop_hook(actor)) {
-          families.add(&actor);
-        }
-      });
+  const std::vector<worker*> locals = system.locals->attended_workers();
+  const bool is_complete = visit_program(system, locals, system.now() + half,
+                                         [&](const cell& actor, std::uint64_t /*mailbox*/) {
+                                           if (actor.parent == nullptr && actor.rare != nullptr) {
+                                             top_level_of_program.insert(&actor);
+                                           }
+                                           if (has_stop_hook(actor)) {
+                                             families.add(&actor);
+                                           }
+                                         });
   if (!is_complete) {
     system.termination.is_cut_short = true;
   }
