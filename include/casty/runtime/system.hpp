@@ -286,7 +286,9 @@ class actor_system {
   ///
   /// @returns  False if messages were lost, or an actor did not stop in time. The log has their
   ///           number, and names that actor. The destructor waits for its handler.
-  bool terminate(duration deadline = duration::seconds(10));
+  bool terminate(duration deadline);
+  /// The same within the `shutdown_deadline` of the options or the configuration.
+  bool terminate();
 
   /// Waits for SIGINT or SIGTERM, then terminates the system within its shutdown deadline. For
   /// servers. Also returns after `request_termination`, or if another thread terminates the system.

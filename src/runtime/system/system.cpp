@@ -50,6 +50,8 @@ bool actor_system::terminate(duration deadline) {
   return engine_of(*services_).terminate(deadline);
 }
 
+bool actor_system::terminate() { return terminate(engine_of(*services_).shutdown_deadline); }
+
 termination_hook detail::add_termination_hook(system_services* system, std::string_view name,
                                               termination_call call) {
   return engine_of(*system).hooks->add(name, std::move(call));

@@ -10,6 +10,7 @@
 #include <doctest/doctest.h>
 
 #include "casty/actor.hpp"
+#include "casty/runtime/local_worker.hpp"
 #include "casty/runtime/routers.hpp"
 #include "casty/testkit/test_system.hpp"
 
@@ -92,6 +93,43 @@ TEST_CASE("runtime/system/ordered_stop: the order holds on real threads") {
     start_chain(system, written);
   }
   CHECK(written == 10);
+}
+
+// The older buffer and the writer are on the other kind of worker than the younger buffer.
+void check_order_with_local_worker(casty::actor_system& system) {
+  std::atomic<int> written = 0;
+  casty::local_worker gui(system);
+  const auto shared = system.spawn(buffer(system.spawn(writer(written), "writer", {.on = &gui})));
+  const auto local = system.spawn(buffer(shared), "buffer", {.on = &gui});
+  local.tell<Row>(1);
+
+  CHECK(system.terminate());
+  CHECK(written == 1);
+}
+
+TEST_CASE("runtime/system/ordered_stop: the order includes the actors of local workers") {
+  casty::actor_system system({.workers = 2});
+  check_order_with_local_worker(system);
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    test_system stepped(seed, {.workers = 2});
+    check_order_with_local_worker(stepped);
+  }
+}
+
+TEST_CASE("runtime/system/ordered_stop: terminate() has the shutdown deadline of the system") {
+  int written = 0;
+  test_system system(1, {.shutdown_deadline = 2min});
+  const auto slow = [&written](casty::actor_context<Row>& ctx, Row /*m*/) -> casty::task<void> {
+    co_await ctx.sleep(10s);
+    ++written;
+  };
+  const auto receiver = system.spawn(behaviors::receive<Row>(slow));
+  for (int number = 0; number < 3; ++number) {
+    receiver.tell<Row>(number);
+  }
+
+  CHECK(system.terminate());
+  CHECK(written == 3);
 }
 
 TEST_CASE("runtime/system/ordered_stop: an actor that never rests loses only its own message") {
