@@ -119,6 +119,18 @@ inline casty::behavior<Planner> planner(const std::string& id, const casty::jour
       .snapshots = {.events = 3}});
 }
 
+/// Returns when the entity's mailbox has the note. Release 0.7 can only tell an entity.
+inline casty::errc send_note(const auto& entity, const std::string& text) {
+  if constexpr (requires { entity.template send<Note>(text); }) {
+    const auto sent = std::make_shared<std::promise<casty::errc>>();
+    entity.template send<Note>(text).then([sent](casty::errc code) { sent->set_value(code); });
+    return sent->get_future().get();
+  } else {
+    entity.tell(Note{text});
+    return {};
+  }
+}
+
 class feature_commands {
  public:
   feature_commands(casty::actor_system& system, casty::sharded_ref<Planner> entities,
@@ -220,10 +232,25 @@ class feature_commands {
     return line;
   }
 
-  /// Uses a reminder, the outbox, an erasure, a source, a topic, a watch, a lifetime and a delay.
-  /// The note arrives at the planner "log".
+  /// Sends to enough entities for each node to own one, and erases them.
+  bool sends_arrive(const std::string& note) {
+    for (int number = 0; number < 6; ++number) {
+      const std::string id = note + "-sent-" + std::to_string(number);
+      if (send_note(entities_[id], note) != casty::errc{} || ask(id, "read") != "begin " + note ||
+          !entities_[id].erase().get()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /// Uses a reminder, the outbox, a send, an erasure, a source, a topic, a watch, a lifetime and a
+  /// delay. The note arrives at the planner "log".
   std::string use(const std::string& note) {
     ask("reminded", "now", note);
+    if (!sends_arrive(note)) {
+      return "not_sent";
+    }
     ask(note, "write");
     const auto source = system_.ask<OpenNotes>(entities_[note]).within(timeout).get();
     auto reader = casty::read(system_, source);

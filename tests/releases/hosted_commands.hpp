@@ -7,6 +7,7 @@
 ///     pad WALLET, erase WALLET, watch WALLET
 ///     watched                   prints the number of payments that the watcher has seen last
 ///     local FILE                pays in a SQLite journal without replicas; prints the position
+///     table FILE                adds to a hash table with spare buckets there; prints its size
 ///
 /// A wallet is "cached/ID", with default snapshots, or "compacted/ID", which deletes its events.
 #pragma once
@@ -20,6 +21,7 @@
 #include <stdexcept>
 #include <string>
 #include <string_view>
+#include <unordered_set>
 #include <vector>
 
 #include "casty/cluster.hpp"
@@ -96,6 +98,25 @@ inline casty::entity_behavior<Wallet> wallet(const std::string& release) {
                                   casty::perform<Authorize>(authorize));
 }
 
+struct Table : casty::protocol<Pad, CountPayments> {};
+
+/// Its snapshot must note the number of buckets, because a table of this size would have fewer.
+inline casty::entity_behavior<Table> spacious_table() {
+  using numbers = std::unordered_set<std::uint64_t>;
+  const auto events = casty::on_event<Padded>([](numbers& state, Padded) {
+    state.reserve(5000);
+    state.insert(state.size());
+  });
+  const auto commands = casty::on_command<Table>(
+      [](casty::entity_context<Table, Padded>& ctx, const Pad&) {
+        for (int count = 0; count < 200; ++count) {
+          ctx.persist(Padded{});
+        }
+      },
+      [](const numbers& state, const CountPayments&) -> std::uint64_t { return state.size(); });
+  return casty::behaviors::entity(numbers(), events, commands);
+}
+
 /// The keys last for a century, because stored clusters are read at any later date.
 inline void host_wallets(casty::clustered_actor_system& node, const std::string& release) {
   casty::entity_options options{.num_shards = 6, .keep_keys_for = century};
@@ -117,6 +138,7 @@ class hosted_commands {
     return command == "pay"       ? pay(argument, words)
            : command == "watched" ? std::to_string(watched_->load())
            : command == "local"   ? pay_in_file(argument)
+           : command == "table"   ? fill_table_in_file(argument)
            : command == "read"    ? read(named(argument))
                                   : act(command, named(argument));
   } catch (const casty::error& failed) {
@@ -168,6 +190,14 @@ class hosted_commands {
     const Receipt receipt =
         system.ask<Pay>(local, "local", payment_means::cash).within(timeout).get();
     return std::to_string(receipt.value());
+  }
+
+  static std::string fill_table_in_file(const std::string& path) {
+    const casty::journal journal = casty::sqlite_journal(path);
+    casty::actor_system system({.workers = 1});
+    const auto table = system.spawn(spacious_table().stored_in(journal, "table"));
+    system.ask<Pad>(table).within(timeout).get();
+    return std::to_string(system.ask<CountPayments>(table).within(timeout).get());
   }
 
   std::string read(const casty::entity_name<Wallet>& name) {

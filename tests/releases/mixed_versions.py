@@ -143,8 +143,13 @@ def use_hosted(cluster, earlier, current):
     positions = itertools.count(1)
 
     def use_local_file():
-        line = f"local {cluster.folder / 'local.sqlite'}"
-        hosted.expect(cluster.any_node(), line, str(next(positions)))
+        node, position = cluster.any_node(), next(positions)
+        hosted.expect(node, f"local {cluster.folder / 'local.sqlite'}", str(position))
+        hosted.expect(node, f"table {cluster.folder / 'table.sqlite'}", str(200 * position))
+        if node.version is current:
+            files = cluster.folder.glob("table.sqlite*")
+            check(any(b"casty.state_with_tables" in each.read_bytes() for each in files),
+                  "no snapshot has bucket counts")
 
     def harvest():
         cluster.payments.harvest(cluster)
