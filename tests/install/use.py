@@ -129,6 +129,7 @@ def as_installed(meson, build_root, work, environment):
     environment = install(meson, build_root, work, environment)
     build(meson, work, environment)
     check_sonames(work / "build/node", run(["pkg-config", "--modversion", "casty-core"], **environment))
+    check_other_layout(work, environment)
     if shutil.which("cmake") is not None:
         build_by_cmake(pathlib.Path(environment["LD_LIBRARY_PATH"]), work, environment)
     return environment
@@ -148,6 +149,18 @@ def build_by_cmake(libdir, work, environment):
     run(["cmake", "-G", "Ninja", "-S", work, "-B", folder, search], **environment)
     run(["ninja", "-C", folder], **environment)
     check_programs(folder, work, environment)
+
+
+def check_other_layout(work, environment):
+    """Checks that the linker refuses a program whose containers differ from those of the library."""
+    compiler = shlex.split(environment["CXX"])
+    if "-stdlib=libc++" in compiler:
+        return
+    flags = shlex.split(run(["pkg-config", "--cflags", "--libs", "casty-core"], **environment))
+    command = [*compiler, "-std=c++20", "-D_GLIBCXX_DEBUG", work / "hello.cpp", *flags]
+    done = subprocess.run([*command, "-o", work / "debug"], capture_output=True, text=True)
+    if done.returncode == 0 or "library_built_with_GLIBCXX_DEBUG" not in done.stderr:
+        sys.exit(f"a program with _GLIBCXX_DEBUG was not refused for that reason:\n{done.stderr}")
 
 
 def check_sonames(program, version):
