@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "runtime/messaging/dead_letters.hpp"
 #include "sharding/shard.hpp"
 
 namespace casty::sharding {
@@ -37,6 +38,7 @@ void shard::flush_tells() {
   }
   if (flushing_ == 0 && owner_ != 0 && !is_owner() && sent_tells_ != 0 &&
       std::exchange(has_sent_, false)) {
+    awaits_confirmation_ = is_finishing_;
     switch_path(owner_, epoch_);
   }
 }
@@ -62,7 +64,7 @@ void shard::flush_timed_out() {
     has_sent_ = true;
     traffic_.has_own_tells = true;
   }
-  flushed(flushing_);
+  end_flush();
 }
 
 // A tell that has never left this node can wait for the next owner, before all later messages.
@@ -84,6 +86,9 @@ void shard::owner_removed() {
 }
 
 void shard::forget_sent_tells() noexcept {
+  if (std::exchange(awaits_confirmation_, false) && sent_tells_ != 0) {
+    detail::note_unconfirmed_tells();
+  }
   if (std::exchange(sent_tells_, 0) != 0 && flush_hold_ != nullptr) {
     *flush_hold_ = true;
   }

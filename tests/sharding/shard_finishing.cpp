@@ -195,6 +195,78 @@ TEST_CASE("sharding/shard_finishing: tells that no owner can take are counted") 
   });
 }
 
+TEST_CASE("sharding/shard_finishing: tells to an owner that has just died are reported") {
+  explore(3, [](simulation::cluster& nodes, World& world) {
+    REQUIRE(total_at(nodes[0]) == 0);
+    nodes[1].kill();
+    tick(world, 100);
+
+    CHECK_FALSE(nodes[0].system().terminate(1min));
+  });
+}
+
+simulation::options counting_losses(unsigned nodes, std::int64_t& lost) {
+  const auto count = [&lost](const casty::log_line& line) {
+    for (const casty::log_field& each : line.fields) {
+      if (each.key == "lost_messages" && line.text.starts_with("the system has terminated")) {
+        lost += static_cast<std::int64_t>(each.value.natural());
+      }
+    }
+  };
+  simulation::options options{.nodes = nodes};
+  options.node = {.log = casty::log_level::warning, .log_to = count, .storage = "sqlite:events"};
+  return options;
+}
+
+TEST_CASE("sharding/shard_finishing: tells without a commit count as lost") {
+  constexpr int tell_count = 2000;
+  int runs_with_losses = 0;
+  for (std::int64_t microseconds = 100; microseconds < 200'000; microseconds *= 2) {
+    std::int64_t lost = 0;
+    World world;
+    const auto scenario = [&](simulation::cluster& nodes) {
+      REQUIRE(total_at(nodes[0]) == 0);
+      tick(world, tell_count);
+      const bool has_finished =
+          nodes[0].system().terminate(casty::duration::nanoseconds(1000 * microseconds));
+      nodes[0].stop();
+      nodes[0].start();
+
+      CHECK(total_at(nodes[0]) + lost >= tell_count);
+      CHECK(lost <= tell_count);
+      CHECK(has_finished == (lost == 0));
+      world.refs.clear();
+    };
+    (void)simulation::run(
+        counting_losses(1, lost), [&](simulation::node& node) { host_meters(node, world); },
+        scenario);
+    runs_with_losses += lost != 0 ? 1 : 0;
+  }
+  CHECK(runs_with_losses != 0);
+}
+
+TEST_CASE("sharding/shard_finishing: messages of another node count as lost") {
+  std::int64_t lost = 0;
+  int handled = 0;
+  const auto slow = [&handled](casty::actor_context<Tick>& ctx, Tick /*m*/) -> casty::task<void> {
+    co_await ctx.sleep(100ms);
+    ++handled;
+  };
+  const auto start = [&](simulation::node& node) {
+    node.system().spawn(behaviors::receive<Tick>(slow), "slow");
+  };
+  (void)simulation::run(counting_losses(2, lost), start, [&](simulation::cluster& nodes) {
+    const auto remote = nodes[0].system().lookup<Tick>("/user/slow", nodes[1].address()).get();
+    for (int count = 0; count < 500; ++count) {
+      remote.tell<Tick>(0);
+    }
+    nodes.run_for(1s);
+
+    CHECK_FALSE(nodes[1].system().terminate(2s));
+    CHECK(handled + lost == 500);
+  });
+}
+
 TEST_CASE("sharding/shard_finishing: each accepted message is handled or counted, for many seeds") {
   support::explore(support::run_accepted_work, "a counted loss");
 }

@@ -59,10 +59,10 @@ void client_host::leave() {
   platform_.wait_until(
       [&] { return is_released() || (!shards_.has_lease() && transport_.now() >= needs_lease_at); },
       last_flush_timeout);
-  if ((!is_released() || *has_failed) && !detail::services_of(system_)->is_killed) {
-    detail::services_of(system_)->termination.is_cut_short = true;
-    system_.log().warning(
-        "this client terminates, and its last messages may not have reached their entities");
+  if (!is_released() || *has_failed) {
+    detail::termination_state& termination = detail::services_of(system_)->termination;
+    termination.is_cut_short = true;
+    termination.has_unconfirmed_tells = true;
   }
   transport_.post([this] { session_.leave(); });
   platform_.wait_until([this] { return session_.has_left(); }, goodbye_timeout);

@@ -9,6 +9,7 @@
 #include "casty/persistence/detail/spare_records.hpp"
 #include "core/check.hpp"
 #include "persistence/detail/handler_call.hpp"
+#include "runtime/messaging/dead_letters.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/services/system_services.hpp"
@@ -48,6 +49,7 @@ command_batch::command_batch(entity_state& state, std::uint32_t commands_max)
 
 // A killed node writes nothing. Without the member lease, another member may run the entity.
 command_batch::~command_batch() {
+  count_uncommitted_tells(finished_tells_);
   if (!is_open() || worker::current()->system.is_killed || !state_->log().has_lease()) {
     return;
   }
@@ -186,6 +188,7 @@ task<behavior_base> command_batch::join_and_write(decision& made) {
       end_write(steps.append.await_resume(), replies_, steps.is_traced);
     }
   } else if (!steps.writes && is_open()) {
+    finished_tells_ += made.is_tell ? 1U : 0U;
     has_new_actions_ = made.draft != nullptr && !made.draft->actions().empty() &&
                        made.next.as_outcome() == outcome::same;
     if (!ends_->behind_mailbox.is_queued()) {
@@ -310,6 +313,7 @@ task<std::uint64_t> command_batch::prepare_write(held_replies& replies) {
   if (!trace_.end_write([&] { return state_->log().try_end_append(reply); })) {
     fail_write(std::move(reply), replies);
   }
+  finished_tells_ = 0;
   is_traced ? replies.release() : release_untraced(replies);
   state_->committed();
 }
@@ -320,6 +324,7 @@ task<std::uint64_t> command_batch::prepare_write(held_replies& replies) {
   const std::string code(to_string(reply ? reply->failure : reply.error()));
   const reason_scope explained(code + ": " + (reply ? reply->detail : "the journal is silent"));
   replies.refuse(errc::persist_failed);
+  count_uncommitted_tells(std::exchange(finished_tells_, 0));
   (void)state_->log().checked(std::move(reply), "persisting events");
 }
 
@@ -329,6 +334,7 @@ void command_batch::drop_write() noexcept {
   trace_.drop_write();
   records_.clear();
   bytes_ = 0;
+  count_uncommitted_tells(std::exchange(finished_tells_, 0));
   replies_.refuse(errc::no_reply);
 }
 

@@ -37,6 +37,7 @@ struct command_batch::decision {
   std::uint32_t bytes = 0;
   bool has_failed = false;
   bool ends_batch = false;
+  bool is_tell = false;  // nobody would learn of its loss, or repeat it
 };
 
 // Surrounds a handler, and fills its decision. The reply to a repeated request is deferred, too:
@@ -83,6 +84,8 @@ class command_batch::handler_call {
       asked_.emplace(request_.operations().ask_of(message));
     } else if (request_.id().sender == publication_sender && state_->is_erasing()) [[unlikely]] {
       return false;
+    } else {
+      made_->is_tell = stored_ == nullptr && request_.ask() == nullptr;
     }
     if (stored_ != nullptr) {
       made_->draft = stored_->draft;

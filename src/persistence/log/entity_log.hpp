@@ -17,6 +17,7 @@
 #include "persistence/log/replay_turn.hpp"
 #include "persistence/log/storage_waits.hpp"
 #include "persistence/log/timed_calls.hpp"
+#include "runtime/messaging/dead_letters.hpp"
 
 namespace casty::detail {
 
@@ -166,6 +167,7 @@ class entity_log {
     try {
       return settled_reply(std::move(reply), {*id_, sequence_, activity});
     } catch (const error& failure) {
+      note_failed_storage();
       place_->call_failed(*this, failure);
       throw;
     }

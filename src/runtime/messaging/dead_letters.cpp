@@ -122,10 +122,19 @@ void count_if_lost(system_services& system, const envelope* message,
                              message->kind != envelope_kind::reply && !message->operations->is_own;
   const bool is_of_stop = reason == stopped || reason == no_such_actor ||
                           reason == system_terminated || reason == peer_lost;
-  if (is_of_program && is_of_stop && (message->flags & envelope::of_ask) == 0 &&
-      (system.termination.is_cut_short || drops_accepted)) {
-    ++system.termination.lost_messages;
+  termination_state& termination = system.termination;
+  const bool is_lost = is_of_stop ? termination.is_cut_short || drops_accepted
+                                  : reason == failed && termination.has_failed_storage;
+  if (is_of_program && is_lost && (message->flags & envelope::of_ask) == 0) {
+    ++termination.lost_messages;
   }
+}
+
+// Null unless this thread is a worker of a system that terminates.
+termination_state* running_termination() noexcept {
+  worker* const current = worker::current();
+  return current != nullptr && current->system.is_terminating ? &current->system.termination
+                                                              : nullptr;
 }
 
 // Drops a reply or a system message that no worker accepts any more.
@@ -152,6 +161,24 @@ bool tells_of_loss(const envelope* message) noexcept {
   const message_operations& type = *message->operations;
   return type.is_own && (type.name == meta::type_name<dead_letter> ||
                          type.name == meta::type_name<unhandled_message>);
+}
+
+void count_uncommitted_tells(std::uint64_t count) noexcept {
+  if (termination_state* const termination = running_termination()) {
+    termination->lost_messages += count;
+  }
+}
+
+void note_failed_storage() noexcept {
+  if (termination_state* const termination = running_termination()) {
+    termination->has_failed_storage = true;
+  }
+}
+
+void note_unconfirmed_tells() noexcept {
+  if (termination_state* const termination = running_termination()) {
+    termination->has_unconfirmed_tells = true;
+  }
 }
 
 accepted_drop::accepted_drop(bool applies) noexcept

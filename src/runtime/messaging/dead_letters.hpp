@@ -22,6 +22,12 @@ void undeliverable(worker_inbox& closed, system_services* system, envelope* mess
 // it is counted, but causes no further event.
 [[nodiscard]] bool tells_of_loss(const envelope* sealed) noexcept;
 
+// These three take effect only during a termination. They run on a worker.
+/// For tells that were handled, but whose events have no confirmed commit.
+void count_uncommitted_tells(std::uint64_t count) noexcept;
+void note_failed_storage() noexcept;
+void note_unconfirmed_tells() noexcept;
+
 /// While it exists, the tells that this thread drops count as lost by a termination, even if that
 /// has had enough time. For messages that had been accepted, and that nothing could wait for.
 class accepted_drop {

@@ -272,15 +272,29 @@ bool engine::terminate(duration deadline) {
   finish_handlers(eighths_of(left, 4));
   stop_after_leave(since + eighths_of(left, 7));
   has_left_threads_ = !end_workers(since + left, deadline);
-  const std::uint64_t lost = termination.lost_messages;
-  has_lost_messages_ = lost != 0 && !is_killed;
-  if (has_lost_messages_) {
+  report_losses();
+  return has_ended() && !has_lost_messages_;
+}
+
+void engine::report_losses() {
+  const std::uint64_t lost = termination.lost_messages.exchange(0);
+  const bool has_unconfirmed_tells = termination.has_unconfirmed_tells.exchange(false);
+  if (is_killed || (lost == 0 && !has_unconfirmed_tells)) {
+    return;
+  }
+  has_lost_messages_ = true;
+  if (lost != 0) {
     log.write(log_level::warning,
               "the system has terminated before it has handled all messages; "
               "shutdown_deadline_seconds sets its time",
               {{"lost_messages", lost}});
   }
-  return has_ended() && !has_lost_messages_;
+  if (has_unconfirmed_tells) {
+    log.write(log_level::warning,
+              "the system has terminated, and its last messages may not have reached their "
+              "entities, because the owners have not confirmed them",
+              {});
+  }
 }
 
 bool engine::end_workers(duration until, duration deadline) {
@@ -335,6 +349,7 @@ void engine::outlast_handlers(const worker* caller) {
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   }
+  report_losses();  // of the mailboxes behind these handlers
 }
 
 }  // namespace casty::detail

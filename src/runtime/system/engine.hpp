@@ -62,6 +62,7 @@ struct engine final : worker_pool {
   void finish_handlers(duration timeout);
   // Returns the time for the steps that follow the leave.
   [[nodiscard]] duration finish_before_leave(duration deadline);
+  void report_losses();
   void stop_after_leave(duration until);
   [[nodiscard]] bool end_workers(duration until, duration deadline);
   // Returns the time that it has used of `timeout`.

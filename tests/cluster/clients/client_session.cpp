@@ -74,7 +74,7 @@ run_settings counting_lost_tells(unsigned& warnings) {
   run_settings chosen;
   chosen.options.client.log = casty::log_level::warning;
   chosen.options.client.log_to = [&warnings](const casty::log_line& entry) {
-    warnings += entry.text.starts_with("this client terminates") ? 1U : 0U;
+    warnings += entry.text.starts_with("the system has terminated, and its last") ? 1U : 0U;
   };
   return chosen;
 }

@@ -37,6 +37,7 @@ inline constexpr casty::detail::message_operations received_operations = [] {
   static_assert(casty::detail::message_offset<received_message<Message>> ==
                 casty::detail::message_offset<Message>);
   made.name = meta::type_name<Message>;
+  made.is_own = casty::detail::operations_of<Message>.is_own;
   made.is_urgent = casty::detail::marked_urgent<Message>;
   return made;
 }();
