@@ -221,25 +221,28 @@ simulation::options counting_losses(unsigned nodes, std::int64_t& lost) {
 TEST_CASE("sharding/shard_finishing: tells without a commit count as lost") {
   constexpr int tell_count = 2000;
   int runs_with_losses = 0;
-  for (std::int64_t microseconds = 100; microseconds < 200'000; microseconds *= 2) {
+  // With less time, the workers do not end, and only the destructor knows the number.
+  for (std::int64_t microseconds = 800; microseconds < 200'000; microseconds *= 2) {
     std::int64_t lost = 0;
+    std::int64_t stored = 0;
+    bool has_finished = false;
     World world;
     const auto scenario = [&](simulation::cluster& nodes) {
       REQUIRE(total_at(nodes[0]) == 0);
       tick(world, tell_count);
-      const bool has_finished =
-          nodes[0].system().terminate(casty::duration::nanoseconds(1000 * microseconds));
+      has_finished = nodes[0].system().terminate(casty::duration::nanoseconds(1000 * microseconds));
       nodes[0].stop();
       nodes[0].start();
-
-      CHECK(total_at(nodes[0]) + lost >= tell_count);
-      CHECK(lost <= tell_count);
-      CHECK(has_finished == (lost == 0));
+      stored = total_at(nodes[0]);
       world.refs.clear();
     };
     (void)simulation::run(
         counting_losses(1, lost), [&](simulation::node& node) { host_meters(node, world); },
         scenario);
+
+    CHECK(stored + lost >= tell_count);
+    CHECK(lost <= tell_count);
+    CHECK(has_finished == (lost == 0));
     runs_with_losses += lost != 0 ? 1 : 0;
   }
   CHECK(runs_with_losses != 0);

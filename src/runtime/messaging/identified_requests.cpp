@@ -259,6 +259,9 @@ std::shared_ptr<ask_queue> ask_queue_of(cell* entity) noexcept {
 envelope* unwrap_identified(cell* actor, envelope* queued) {
   auto& carried = payload_of<identified_message>(queued);
   envelope* message = std::exchange(carried.message, nullptr);
+  if (carried.request.operations != nullptr) {
+    message->flags |= envelope::of_ask;
+  }
   if (actor->rare != nullptr && actor->rare->request != nullptr) {
     *actor->rare->request = carried.request;
   } else if (carried.request.operations != nullptr) {

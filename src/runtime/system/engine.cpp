@@ -349,7 +349,6 @@ void engine::outlast_handlers(const worker* caller) {
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   }
-  report_losses();  // of the mailboxes behind these handlers
 }
 
 }  // namespace casty::detail

@@ -33,6 +33,8 @@ struct engine final : worker_pool {
 
   bool drain(duration deadline);
   bool terminate(duration deadline);
+  /// Logs what the termination has lost since the last call.
+  void report_losses();
   bool run_until_signal();
   void request_termination();
   /// After `terminate`: false if a thread still uses this object.
@@ -62,7 +64,6 @@ struct engine final : worker_pool {
   void finish_handlers(duration timeout);
   // Returns the time for the steps that follow the leave.
   [[nodiscard]] duration finish_before_leave(duration deadline);
-  void report_losses();
   void stop_after_leave(duration until);
   [[nodiscard]] bool end_workers(duration until, duration deadline);
   // Returns the time that it has used of `timeout`.

@@ -39,6 +39,7 @@ actor_system::~actor_system() {
     delete &engine;
   } else {  // a thread may still use the engine, so a leak is better than freed memory
     engine.outlast_handlers(caller);
+    engine.report_losses();  // of the workers that have missed the deadline
   }
 }
 

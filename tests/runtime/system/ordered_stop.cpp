@@ -1,6 +1,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <future>
 #include <memory>
 #include <optional>
 #include <thread>
@@ -130,6 +131,30 @@ TEST_CASE("runtime/system/ordered_stop: terminate() has the shutdown deadline of
 
   CHECK(system.terminate());
   CHECK(written == 3);
+}
+
+TEST_CASE("runtime/system/ordered_stop: the destructor counts the mail behind a late handler") {
+  std::vector<std::uint64_t> logged;
+  std::promise<void> begun;
+  std::promise<void> released;
+  std::uint64_t handled = 0;
+  {
+    casty::actor_system system({.workers = 1, .log_to = losses_to(logged)});
+    const auto receiver = system.spawn(behaviors::receive<Row>([&](Row /*m*/) {
+      if (++handled == 1) {
+        begun.set_value();
+        released.get_future().wait();
+      }
+    }));
+    for (int number = 0; number < 100'000; ++number) {
+      receiver.tell<Row>(number);
+    }
+    begun.get_future().wait();
+
+    CHECK_FALSE(system.terminate(20ms));
+    released.set_value();
+  }
+  CHECK(handled + (logged.empty() ? 0 : logged.back()) == 100'000);
 }
 
 TEST_CASE("runtime/system/ordered_stop: an actor that never rests loses only its own message") {
