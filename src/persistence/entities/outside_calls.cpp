@@ -18,6 +18,8 @@ namespace casty::detail {
 
 namespace {
 
+// The jitter takes up to a fifth.
+constexpr wall_ms call_pause_min = 2500;
 constexpr wall_ms call_pause_max = 300'000;
 constexpr wall_ms offer_margin = 30'000;  // for a wake-up that is late
 // The last firing precedes the time limit by a tenth of that limit, within these bounds.
@@ -32,15 +34,6 @@ std::string new_call_key(system_services& system, const std::string& entity, wal
   std::array<char, 33> digits = {};
   (void)std::snprintf(digits.data(), digits.size(), "%016" PRIx64 "%016" PRIx64, high, low);
   return digits.data();
-}
-
-// The firing of an unreadable call reports it.
-wall_ms deadline_of(const stored_reminder& call) {
-  try {
-    return call_in(call).deadline;
-  } catch (const error&) {
-    return never_due;
-  }
 }
 
 }  // namespace
@@ -110,25 +103,6 @@ shared_function<void()> outside_call::offer(wall_ms now, wall_ms next_time, bool
       .stop_delay = is_first && !calls.is_stopping() ? calls.delay_stop() : nullptr};
   const actor_handle runner = instance_->kind->runners[position_];
   return shared_function<void()>([runner, offered] { offer_call(runner, offered); });
-}
-
-// Before the time limit, no pause of this owner is longer than its time as the owner.
-std::vector<stored_reminder> calls_with_inherited_pause(const entity_messages& messages) {
-  std::vector<stored_reminder> calls;
-  const entity_waker& waker = messages.waker();
-  if (waker.shard() == nullptr || waker.is_paused()) {
-    return calls;
-  }
-  const wall_ms now = waker.now();
-  const wall_ms latest = now + std::max(now - waker.shard()->owned_since(), call_pause_min);
-  const message_records& records = messages.records();
-  for (const auto& [key, each] : records.reminders()) {
-    if (is_open_call(each) && records.fires_at(each) > latest && each.retry_at == 0 &&
-        !records.is_held(each) && records.fires_at(each) < deadline_of(each)) {
-      calls.push_back(each);
-    }
-  }
-  return calls;
 }
 
 void offer_again(entity_state& state, const stored_reminder& open) {

@@ -8,7 +8,6 @@
 
 #include <cstddef>
 #include <string>
-#include <vector>
 
 #include "casty/persistence/detail/entity_kind.hpp"
 #include "persistence/detail/command_batch.hpp"
@@ -52,10 +51,6 @@ class outside_call {
   std::size_t position_ = 0;  // of its performer
 };
 
-/// The open calls whose long pause a former owner has chosen. They fire at once, because that owner
-/// may have taken an attempt with it.
-[[nodiscard]] std::vector<stored_reminder> calls_with_inherited_pause(
-    const entity_messages& messages);
 /// Handles the firing of an open call. A write must follow.
 ///
 /// @throws  Like `outside_call` and its functions. It has then staged nothing.

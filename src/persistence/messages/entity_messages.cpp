@@ -158,11 +158,9 @@ entity_work entity_messages::report(std::uint64_t list) {
   const auto poison = std::ranges::count_if(records.reminders(), [&records](const auto& each) {
     return each.second.retry_at != 0 || records.is_held(each.second);
   });
-  const bool has_calls = std::ranges::any_of(
-      records.reminders(), [](const auto& each) { return is_open_call(each.second); });
   return {waker_->next_work(), records.oldest_ticket(list),
           static_cast<std::uint32_t>(records.deliveries().size()),
-          static_cast<std::uint32_t>(poison), has_calls};
+          static_cast<std::uint32_t>(poison)};
 }
 
 bool entity_messages::needs_ticket() const noexcept {

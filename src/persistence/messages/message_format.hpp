@@ -130,7 +130,6 @@ struct stored_call {
 };
 /// Precedes the key of a call in that of its reminder. Reminders of users cannot have it.
 inline constexpr std::string_view call_prefix{"\0casty.call/", 12};
-inline constexpr wall_ms call_pause_min = 2500;  // the jitter takes up to a fifth
 [[nodiscard]] bool is_open_call(const stored_reminder& reminder) noexcept;
 /// @throws  `casty::error` with corrupt or schema_mismatch.
 [[nodiscard]] stored_call call_in(const stored_reminder& reminder);

@@ -6,7 +6,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "casty/persistence/detail/lost_fields_log.hpp"
 #include "casty/persistence/event_sourcing.hpp"
@@ -292,11 +291,6 @@ task<void> work_turn::continue_wake_up(work_queue::wake_up& open) {
     co_await batch_->write();
     while (messages_->stage_corrections(command_batch::full_bytes)) {
       co_await batch_->write_messages();
-    }
-    std::vector<stored_reminder> inherited = calls_with_inherited_pause(*messages_);
-    for (stored_reminder& each : inherited) {
-      auto continuing = continue_call(std::move(each));
-      co_await continuing;
     }
   }
   if (const stored_reminder* const first = first_reminder(began_at)) {

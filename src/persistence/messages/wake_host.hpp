@@ -16,7 +16,8 @@ namespace casty::detail {
 
 struct entity_meter;
 
-/// The work of an entity, as its wake list keeps it. Journals contain it, so new fields come last.
+/// The work of an entity, as its wake list keeps it. Journals contain it, and release 0.7 refuses
+/// a list with further fields.
 struct entity_work {
   static constexpr fixed_name stored_name{"casty.work"};
 
@@ -25,7 +26,6 @@ struct entity_work {
   // For operators.
   std::uint32_t deliveries = 0;
   std::uint32_t poison_reminders = 0;
-  bool has_calls = false;  // open ones, whose pause a new owner ends
 
   friend bool operator==(const entity_work&, const entity_work&) = default;
 };

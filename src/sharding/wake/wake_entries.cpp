@@ -121,14 +121,6 @@ void wake_entries::hasten(const std::string& entity, wall_ms due) {
 }
 
 // The times need not be stored, because the next owner does the same.
-void wake_entries::hasten_calls(wall_ms now) {
-  for (const auto& [entity, each] : entries_) {
-    if (each.work.has_calls && each.wakes_at > now + detail::call_pause_min) {
-      lower(entity, {now});
-    }
-  }
-}
-
 void wake_entries::hasten_retries(wall_ms now) {
   if (sums_.open_deliveries == 0 && sums_.poison_messages == 0) {
     return;

@@ -22,7 +22,7 @@ using detail::never_due;
 using detail::wake_ticket;
 using detail::wall_ms;
 
-/// The event of a wake list. Journals contain it, so new fields come last.
+/// The event of a wake list. Journals contain it, and release 0.7 refuses further fields.
 struct wake_record {
   static constexpr fixed_name stored_name{"casty.wake"};
 
@@ -72,8 +72,6 @@ class wake_entries {
   [[nodiscard]] wake_ticket announce(const std::string& entity, wall_ms due, bool has_deliveries);
   /// Wakes the entity by this time. The entry is stored later.
   void hasten(const std::string& entity, wall_ms due);
-  /// Ends the pauses that a former owner has chosen for calls to the outside.
-  void hasten_calls(wall_ms now);
   /// Ends the backoff of all entities with open deliveries or poison reminders.
   void hasten_retries(wall_ms now);
   /// If the clock has jumped back, all entities wake to correct their intervals.

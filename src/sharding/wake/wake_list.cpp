@@ -195,7 +195,6 @@ class wake_list {
     entries_.open(admitted_epoch(),
                   (system_->platform.random->next() + (2 * admitted_epoch())) | 1U);
     entries_.hasten_retries(now());
-    entries_.hasten_calls(now());
     if (idle_checkpoint_at_ != duration::max()) {
       idle_checkpoint_at_ =
           system_->now() + wake_tick +

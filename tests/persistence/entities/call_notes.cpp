@@ -77,32 +77,23 @@ TEST_CASE("persistence/entities/call_notes: a large call is stored once, and kee
   till_kit t;
   server.host(t.kit.system());
   (void)t.kit.ask<Post>(mailers["a"], std::string(100'000, 'b')).value();
-  const auto stored_bytes = [&t] {
-    std::size_t bytes = 0;
-    for (const casty::stored_value& each : t.records("mailers/a")) {
-      bytes += each.bytes.size();
-    }
-    return bytes;
-  };
 
   t.kit.advance(30min);
-  CHECK(stored_bytes() < 150'000);
-  const std::size_t attempts_of_first_owner = server.attempts.size();
   t.kit.restart();
   server.host(t.kit.system());
   t.kit.advance(30min + 29s);
   CHECK(t.metric("casty_poison_messages") == 0);
   CHECK(server.unanswered == 0);
-  // One snapshot has stored the call again. After a crash, the outcome does that, too.
-  CHECK(stored_bytes() < 250'000);
+  std::size_t bytes = 0;  // before the outcome, which is stored with its call after a crash
+  for (const casty::stored_value& each : t.records("mailers/a")) {
+    bytes += each.bytes.size();
+  }
   t.kit.advance(1s);
 
   CHECK(server.unanswered == 1);
-  for (const std::size_t attempts :
-       {attempts_of_first_owner, server.attempts.size() - attempts_of_first_owner}) {
-    CHECK(attempts >= 13);
-    CHECK(attempts <= 18);
-  }
+  CHECK(server.attempts.size() >= 19);
+  CHECK(server.attempts.size() <= 26);
+  CHECK(bytes < 150'000);
   CHECK(
       casty::testkit::detail::stored_records(t.kit.system(), t.kit.journal(), "mailers/a").size() ==
       0);

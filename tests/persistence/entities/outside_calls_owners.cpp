@@ -85,24 +85,6 @@ TEST_CASE("persistence/outside_calls: an old call goes on soon after its first o
   CHECK(simulation::explore<World>(3, options, start, scenario).runs == 3);
 }
 
-TEST_CASE("persistence/outside_calls: a new owner ends the long pause of a call") {
-  const simulation::options options{
-      .nodes = 1, .node = {.log = casty::log_level::off, .storage = "postgresql://simulated"}};
-  const auto scenario = [](simulation::cluster& nodes, World& world) {
-    for (int id = 0; id < letter_count; ++id) {
-      nodes[0].system().ask<Post>(letters[std::to_string(id)]).get();
-    }
-    nodes.run_for(15min);
-    nodes[0].kill();
-    world.is_down = false;
-    nodes[0].start();
-    nodes.run_for(30s);
-
-    CHECK(world.sent == letter_count);
-  };
-  CHECK(simulation::explore<World>(2, options, host_letters, scenario).runs == 2);
-}
-
 }  // namespace
 
 }  // namespace outside_calls_owners_test
