@@ -37,6 +37,7 @@ struct engine final : worker_pool {
   void report_losses();
   bool run_until_signal();
   void request_termination();
+  using worker_pool::has_ended;
   /// After `terminate`: false if a thread still uses this object.
   [[nodiscard]] bool has_ended() const noexcept { return !has_left_threads_; }
   /// After `terminate`: waits for the handlers that have missed its deadline.

@@ -126,10 +126,10 @@ class ordered_stop {
   // Each wait leaves half of the time to the other actors.
   void finish_stop(const actor_handle& actor) {
     const auto half = [this] { return duration::nanoseconds(time_left().count() / 2); };
-    const bool has_ended = wait_for_end(actor, half());
+    const bool has_stopped = wait_for_end(actor, half());
     const duration wait = is_restless_ ? std::min(half(), restless_wait) : half();
     is_restless_ =
-        !has_ended || wait_for_program(*system_, system_->now() + wait, until_) == rest::none;
+        !has_stopped || wait_for_program(*system_, system_->now() + wait, until_) == rest::none;
     if (is_restless_) {
       system_->termination.is_cut_short = true;
     }
