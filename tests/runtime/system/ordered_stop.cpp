@@ -99,7 +99,7 @@ TEST_CASE("runtime/system/ordered_stop: the order holds on real threads") {
 // The older buffer and the writer are on the other kind of worker than the younger buffer.
 void check_order_with_local_worker(casty::actor_system& system) {
   std::atomic<int> written = 0;
-  casty::local_worker gui(system);
+  const casty::local_worker gui(system);
   const auto shared = system.spawn(buffer(system.spawn(writer(written), "writer", {.on = &gui})));
   const auto local = system.spawn(buffer(shared), "buffer", {.on = &gui});
   local.tell<Row>(1);
