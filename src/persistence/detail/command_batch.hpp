@@ -155,7 +155,8 @@ class command_batch {
   std::uint32_t commands_max_;
   std::uint32_t commands_ = 0;
   std::uint32_t bytes_ = 0;  // a command counts with `full_bytes` at most
-  // Until their commit. The runtime still has the message of the command that begins the write.
+  // The tells that were handled and await their commit. The command that begins the write is not
+  // among them: if it is lost, the runtime counts it as a dead letter.
   std::uint32_t finished_tells_ = 0;
   bool is_sharded_;
   bool has_new_actions_ = false;  // of the last command, whose message is not kept yet

@@ -25,7 +25,9 @@ void undeliverable(worker_inbox& closed, system_services* system, envelope* mess
 // These three take effect only during a termination. They run on a worker.
 /// For tells that were handled, but whose events have no confirmed commit.
 void count_uncommitted_tells(std::uint64_t count) noexcept;
+/// See `termination_state::has_failed_storage`.
 void note_failed_storage() noexcept;
+/// See `termination_state::has_unconfirmed_tells`.
 void note_unconfirmed_tells() noexcept;
 
 /// While it exists, the tells that this thread drops count as lost by a termination, even if that

@@ -9,7 +9,7 @@
 
 namespace casty::wire::detail {
 
-/// Snapshots contain it.
+/// Decides when a hash table grows, and so the order of its later elements. Snapshots store it.
 struct table_layout {
   std::uint64_t bucket_count = 0;  // 0: that of a table from which nothing was ever removed
   float max_load_factor = 1;
