@@ -1,12 +1,16 @@
 // Each entity has a state of its own, and a snapshot changes no result.
+#include <array>
 #include <chrono>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <unordered_map>
 #include <unordered_set>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -59,6 +63,30 @@ struct Changed {
 struct Cart {
   std::optional<SharedList> items = SharedList();
 };
+/// casty can serialize neither a function nor a bit-field.
+struct Shelf {
+  std::function<int(int)> price_of = {};
+  unsigned height : 3 = 0;
+  SharedList items;
+};
+/// casty cannot list the fields of these two.
+struct Sign : Changed {
+  std::string text;
+};
+struct Doors {
+  std::string names[2];
+};
+struct Basement : std::vector<Shelf> {};
+struct Store {
+  Basement basement = {{Shelf()}};
+  Sign sign = {};
+  Doors doors = {};
+  Shelf front;
+  std::optional<Shelf> spare = Shelf();
+  std::variant<int, Shelf> offer = Shelf();
+  std::map<std::string, std::vector<Shelf>> aisles = {{"tea", {Shelf()}}};
+  std::shared_ptr<const Numbers> prices = std::make_shared<const Numbers>();
+};
 struct Tables {
   std::unordered_map<int, std::unordered_set<std::string>> members;
 };
@@ -93,6 +121,37 @@ TEST_CASE("persistence/state_copies: entities do not share what a stored_as hide
 
     CHECK(nodes[0].system().ask<List>(groups["bob"]).get().empty());
     CHECK(nodes[0].system().ask<List>(groups["alice"]).get() == Numbers{7});
+  });
+}
+
+std::array<Numbers*, 5> lists_of(const Store& store) {
+  return {&store.front.items.numbers(), &store.spare.value().items.numbers(),
+          &std::get<Shelf>(store.offer).items.numbers(),
+          &store.aisles.at("tea").front().items.numbers(), &store.basement.front().items.numbers()};
+}
+
+TEST_CASE("persistence/state_copies: a field that cannot be serialized lets no other be shared") {
+  const auto start = [](simulation::node& node) {
+    const auto add = [](Store& store, Changed e) {
+      for (Numbers* const each : lists_of(store)) {
+        each->push_back(e.number);
+      }
+    };
+    const auto list = [](const Store& store, const List& /*m*/) {
+      Numbers all;
+      for (const Numbers* const each : lists_of(store)) {
+        all.insert(all.end(), each->begin(), each->end());
+      }
+      return all;
+    };
+    node.system().host(groups, behaviors::entity(Store(), casty::on_event<Changed>(add),
+                                                 casty::on_command<Group>(persist_all, list)));
+  };
+  (void)simulation::run(one_node, start, [](simulation::cluster& nodes) {
+    nodes[0].system().ask<Change>(groups["alice"], Numbers{7}).get();
+
+    CHECK(nodes[0].system().ask<List>(groups["bob"]).get().empty());
+    CHECK(nodes[0].system().ask<List>(groups["alice"]).get() == Numbers{7, 7, 7, 7, 7});
   });
 }
 
