@@ -2,7 +2,6 @@
 
 #include <chrono>
 #include <map>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -34,7 +33,7 @@ struct Read {
   casty::reply_to<std::int64_t> reply_to;
 };
 struct Relay : casty::protocol<Hop, Pay, Credit, Read> {};
-struct Credited {};
+struct Counted {};
 
 namespace {
 
@@ -114,20 +113,29 @@ casty::behavior<Hop> slow_station(world& all, unsigned node) {
       });
 }
 
+void end_hop_in_entity(world& all, unsigned node, Hop message) {
+  ++all.handled;
+  if (message.route.empty()) {
+    return;
+  }
+  if (needs_send(message.route.back())) {  // an entity cannot wait
+    message.route.push_back(station::actor);
+  }
+  ++all.accepted;
+  all.tell(node, std::move(message));
+}
+
 casty::entity_behavior<Relay> relay(world& all, unsigned node) {
-  using context = casty::entity_context<Relay, Credited>;
+  using context = casty::entity_context<Relay, Counted>;
   return behaviors::entity(
-      std::int64_t{0}, casty::on_event<Credited>([](std::int64_t& sum, Credited /*e*/) { ++sum; }),
+      std::int64_t{0}, casty::on_event<Counted>([](std::int64_t& sum, Counted /*e*/) { ++sum; }),
       casty::on_command<Relay>(
-          [&all, node](context& /*ctx*/, Hop m) {
-            ++all.handled;
-            if (!m.route.empty()) {
-              if (needs_send(m.route.back())) {  // this handler cannot wait
-                m.route.push_back(station::actor);
-              }
-              ++all.accepted;
-              all.tell(node, std::move(m));
+          [&all, node](context& ctx, Hop m) {
+            // The next hop then begins after a time in which no actor of the node runs.
+            if (m.route.size() % 2 == 1) {
+              ctx.persist(Counted{});
             }
+            ctx.after_commit([&all, node, m] { end_hop_in_entity(all, node, m); });
           },
           [&all](context& ctx, Pay /*m*/) {
             ctx.outbox().tell<Credit>(relays["bank"]);
@@ -140,7 +148,7 @@ casty::entity_behavior<Relay> relay(world& all, unsigned node) {
             if (all.is_closed) {
               return casty::error(casty::errc::unavailable, "the books are closed");
             }
-            ctx.persist(Credited{});
+            ctx.persist(Counted{});
             return casty::done{};
           },
           [](std::int64_t sum, const Read& /*m*/) { return sum; }));
@@ -178,15 +186,36 @@ Hop random_hop(const simulation::cluster& nodes) {
   return made;
 }
 
+casty::duration random_time(const simulation::cluster& nodes, std::uint64_t milliseconds_max) {
+  return casty::duration::milliseconds(static_cast<std::int64_t>(nodes.below(milliseconds_max)));
+}
+
+// Shards keep their messages while they start, and no actor has work in that time. A restart and a
+// slow disk make it longer.
+void age(simulation::cluster& nodes) {
+  nodes.run_for(random_time(nodes, 4000));
+  if (nodes.below(2) == 0) {
+    simulation::node& restarted = nodes[static_cast<unsigned>(nodes.below(nodes.size()))];
+    restarted.stop();
+    restarted.start();
+    nodes.run_for(random_time(nodes, 1000));
+  }
+  if (nodes.below(2) == 0) {
+    for (unsigned node = 0; node < nodes.size(); ++node) {
+      nodes[node].set_disk_delay(random_time(nodes, 50));
+    }
+  }
+}
+
 void run_scenario(simulation::cluster& nodes, world& all) {
-  nodes.run_for(casty::duration::milliseconds(static_cast<std::int64_t>(nodes.below(4000))));
+  age(nodes);
   for (unsigned node = 0; node < nodes.size(); ++node) {
     for (int count = 0; count < 30; ++count) {
       ++all.accepted;
       all.refs.at(node).actors.at(station::actor).tell(random_hop(nodes));
     }
   }
-  nodes.run_for(casty::duration::milliseconds(static_cast<std::int64_t>(nodes.below(200))));
+  nodes.run_for(random_time(nodes, 200));
   const bool is_hurried = nodes.below(4) == 0;
   bool has_finished = true;
   const std::uint64_t first = nodes.below(nodes.size());
@@ -222,21 +251,20 @@ void run_scenario(simulation::cluster& nodes, world& all) {
 
 casty::simulation::report support::run_accepted_work(std::uint64_t seed) {
   using namespace accepted_work;
-  world all;
+  world* current = nullptr;
   simulation::options options{.seed = seed, .nodes = static_cast<unsigned>(1 + (seed % 3))};
   options.node.storage = "sqlite:events";
   options.node.log = casty::log_level::warning;
-  options.node.log_to = [&all](const casty::log_line& line) {
+  options.node.log_to = [&current](const casty::log_line& line) {
     for (const casty::log_field& each : line.fields) {
       if (each.key == "lost_messages" && line.text.starts_with("the system has terminated")) {
-        all.counted_as_lost += static_cast<std::int64_t>(each.value.natural());
+        current->counted_as_lost += static_cast<std::int64_t>(each.value.natural());
       }
     }
   };
-  return simulation::run(
-      options, [&all](simulation::node& node) { start_node(node, all); },
-      [&all](simulation::cluster& nodes) {
-        run_scenario(nodes, all);
-        all.refs.clear();
-      });
+  const auto start = [&current](simulation::node& node, world& all) {
+    current = &all;
+    start_node(node, all);
+  };
+  return simulation::run<world>(options, start, run_scenario);
 }
