@@ -198,6 +198,9 @@ void age(simulation::cluster& nodes) {
     simulation::node& restarted = nodes[static_cast<unsigned>(nodes.below(nodes.size()))];
     restarted.stop();
     restarted.start();
+    // A node that has not joined when the others leave has no cluster, and must lose its messages.
+    const auto has_joined = [&] { return restarted.system().members().size() == nodes.size(); };
+    nodes.check("the node joins again", nodes.run_until(has_joined, 1min));
     nodes.run_for(random_time(nodes, 1000));
   }
   if (nodes.below(2) == 0) {
