@@ -274,6 +274,10 @@ TEST_CASE("sharding/shard_finishing: each accepted message is handled or counted
   support::explore(support::run_accepted_work, "a counted loss");
 }
 
+TEST_CASE("sharding/shard_finishing: a shard that starts just after a rest loses nothing") {
+  CHECK_NOTHROW((void)support::run_accepted_work(360));
+}
+
 TEST_CASE("persistence/entity: a delivery whose handler returns an error is retried") {
   explore(1, [](simulation::cluster& nodes, World& world) {
     world.is_closed = true;
