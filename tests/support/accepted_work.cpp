@@ -130,7 +130,7 @@ casty::entity_behavior<Relay> relay(world& all, unsigned node) {
   return behaviors::entity(
       std::int64_t{0}, casty::on_event<Counted>([](std::int64_t& sum, Counted /*e*/) { ++sum; }),
       casty::on_command<Relay>(
-          [&all, node](context& ctx, Hop m) {
+          [&all, node](context& ctx, const Hop& m) {
             // The next hop then begins after a time in which no actor of the node runs.
             if (m.route.size() % 2 == 1) {
               ctx.persist(Counted{});

@@ -9,6 +9,7 @@
 
 #include "casty/cluster/system.hpp"
 #include "casty/config/load.hpp"
+#include "casty/persistence/journal.hpp"
 #include "runtime/services/log_sink.hpp"
 #include "support/folder.hpp"
 
