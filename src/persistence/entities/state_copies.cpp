@@ -1,6 +1,7 @@
 #include "persistence/entities/state_copies.hpp"
 
 #include <cstddef>
+#include <new>
 #include <string>
 #include <utility>
 
@@ -44,11 +45,13 @@ void decode_with_tables(const state_codec& codec, void* state, const stored_snap
 }
 
 // A class may be unable to encode its initial value, but able to encode later ones.
-bool reload_state(const state_codec& codec, void* state, std::string_view entity) noexcept try {
+bool reload_state(const state_codec& codec, void* state, std::string_view entity) try {
   encoded_state encoded = encode_with_tables(codec, state);
   decode_with_tables(codec, state, {0, std::move(encoded.value)}, std::move(encoded.tables),
                      entity);
   return true;
+} catch (const std::bad_alloc&) {
+  throw;
 } catch (...) {
   return false;
 }

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <unordered_map>
 #include <unordered_set>
@@ -33,8 +34,29 @@ class SharedList {
   std::shared_ptr<Numbers> numbers_ = std::make_shared<Numbers>();
 };
 
+/// Its initial value is not valid.
+class Address {
+ public:
+  Address() = default;
+  explicit Address(std::string text) : text_(std::move(text)) {
+    if (text_.empty()) {
+      throw std::invalid_argument("an address cannot be empty");
+    }
+  }
+  [[nodiscard]] const std::string& text() const { return text_; }
+
+ private:
+  std::string text_;
+};
+
 }  // namespace state_copies_test
 
+template <>
+struct casty::stored_as<state_copies_test::Address> {
+  using address = state_copies_test::Address;
+  static std::string to_stored(const address& value) { return value.text(); }
+  static address from_stored(std::string text) { return address(std::move(text)); }
+};
 template <>
 struct casty::stored_as<state_copies_test::SharedList> {
   using list = state_copies_test::SharedList;
@@ -61,6 +83,10 @@ struct Changed {
   int number;
 };
 struct Cart {
+  std::optional<SharedList> items = SharedList();
+};
+struct Order {
+  Address address;
   std::optional<SharedList> items = SharedList();
 };
 /// casty can serialize neither a function nor a bit-field.
@@ -105,15 +131,16 @@ void persist_all(context& ctx, const Change& m) {
 const simulation::options one_node{
     .nodes = 1, .node = {.log = casty::log_level::off, .storage = "sqlite:events"}};
 
-TEST_CASE("persistence/state_copies: entities do not share what a stored_as hides") {
+template <class State>
+void check_own_items() {
   const auto start = [](simulation::node& node) {
-    const auto add = [](Cart& cart, Changed e) {
+    const auto add = [](State& cart, Changed e) {
       cart.items.value().numbers().push_back(e.number);
     };
-    const auto list = [](const Cart& cart, const List& /*m*/) {
+    const auto list = [](const State& cart, const List& /*m*/) {
       return cart.items.value().numbers();
     };
-    node.system().host(groups, behaviors::entity(Cart(), casty::on_event<Changed>(add),
+    node.system().host(groups, behaviors::entity(State(), casty::on_event<Changed>(add),
                                                  casty::on_command<Group>(persist_all, list)));
   };
   (void)simulation::run(one_node, start, [](simulation::cluster& nodes) {
@@ -122,6 +149,14 @@ TEST_CASE("persistence/state_copies: entities do not share what a stored_as hide
     CHECK(nodes[0].system().ask<List>(groups["bob"]).get().empty());
     CHECK(nodes[0].system().ask<List>(groups["alice"]).get() == Numbers{7});
   });
+}
+
+TEST_CASE("persistence/state_copies: entities do not share what a stored_as hides") {
+  check_own_items<Cart>();
+}
+
+TEST_CASE("persistence/state_copies: a field that refuses its own value lets no other be shared") {
+  check_own_items<Order>();
 }
 
 std::array<Numbers*, 5> lists_of(const Store& store) {

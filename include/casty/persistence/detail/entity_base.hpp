@@ -107,8 +107,9 @@ inline constexpr state_codec codec_of_state = {
     },
     wire::detail::guess_text<State>};
 
-/// Replaces a state with a decoded copy, which shares nothing with it. False if that fails.
-bool reload_state(const state_codec& codec, void* state, std::string_view entity) noexcept;
+/// Replaces a state with a decoded copy, which shares nothing with it. False if its type refuses
+/// the value.
+[[nodiscard]] bool reload_state(const state_codec& codec, void* state, std::string_view entity);
 
 /// The handlers and the state of an entity have the user's types, but its logic should be compiled
 /// only once. So the template `entity_shell` derives from it. It implements the virtual functions

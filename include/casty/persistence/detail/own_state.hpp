@@ -94,8 +94,18 @@ void make_elements_own(Container& value, std::string_view entity) {
   }
 }
 
+template <class Type>
+void make_parts_own(Type& value, std::string_view entity) {
+  if constexpr (shows_its_fields<Type>) {
+    detail::make_fields_own(value, entity);
+  } else if constexpr (wire::detail::shaped<Type> && !wire::converted<Type>) {
+    detail::make_elements_own(value, entity);
+  }
+}
+
 /// Replaces a copied state with a decoded copy. If casty cannot serialize all of it, this replaces
-/// the parts that it can serialize.
+/// the parts that it can serialize. That may depend on the value: a class that validates what it
+/// loads may refuse its own initial value.
 template <class Type>
 void make_own(Type& value, std::string_view entity) {
   if constexpr (std::is_const_v<Type> || !detail::shares_data<true, std::remove_cv_t<Type>>()) {
@@ -103,11 +113,11 @@ void make_own(Type& value, std::string_view entity) {
   } else if constexpr (is_stored_as_its_base<Type>) {
     detail::make_own<wire::detail::noted_base<Type>>(value, entity);
   } else if constexpr (wire::proven<Type>) {
-    (void)detail::reload_state(codec_of_state<Type>, std::addressof(value), entity);
-  } else if constexpr (shows_its_fields<Type>) {
-    detail::make_fields_own(value, entity);
-  } else if constexpr (wire::detail::shaped<Type> && !wire::converted<Type>) {
-    detail::make_elements_own(value, entity);
+    if (!detail::reload_state(codec_of_state<Type>, std::addressof(value), entity)) {
+      detail::make_parts_own(value, entity);
+    }
+  } else {
+    detail::make_parts_own(value, entity);
   }
 }
 
