@@ -11,6 +11,7 @@
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/detail/request_records.hpp"
 #include "casty/persistence/journal.hpp"
+#include "runtime/messaging/dead_letters.hpp"
 
 namespace casty::detail {
 
@@ -37,9 +38,9 @@ struct admission_request {
 
 /// The failure of an entity whose journal is unavailable. It needs no restart: the entity recovers
 /// before its next command.
-class journal_outage : public error {
+class journal_outage : public storage_failure {
  public:
-  explicit journal_outage(const error& failure) noexcept : error(failure) {}
+  explicit journal_outage(const error& failure) noexcept : storage_failure(failure) {}
 };
 
 struct journal_access {

@@ -89,6 +89,10 @@ void message_parcel::send(const actor_handle& peer) {
   post_message(peer, open);
 }
 
+bool is_routed_tell(const void* message) noexcept {
+  return sharding::is_tell(*static_cast<const shard_header*>(message));
+}
+
 void message_parcel::drop(const actor_handle& shard, dead_letter_reason reason) try {
   envelope* const sealed = seal_for(shard, 0);
   if (!sharding::is_tell(header)) {

@@ -5,6 +5,8 @@
 #include <future>
 #include <list>
 #include <map>
+#include <optional>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -268,6 +270,61 @@ TEST_CASE("sharding/shard_finishing: messages of another node count as lost") {
     CHECK_FALSE(nodes[1].system().terminate(2s));
     CHECK(handled + lost == 500);
   });
+}
+
+TEST_CASE("sharding/shard_finishing: tells that a stopping shard does not take count as lost") {
+  constexpr casty::entity_type<Tick> tickers("tickers");
+  std::int64_t lost = 0;
+  std::optional<casty::sharded_ref<Tick>> entities;
+  const auto ticker = [&entities](const std::string& /*id*/) {
+    return behaviors::state<Tick>([&entities](casty::actor_context<Tick>& ctx) {
+      ctx.on_exit([&entities] {
+        for (int count = 0; count < 7; ++count) {
+          entities.value()["b"].tell(Tick{0});
+        }
+      });
+      return behaviors::receive<Tick>(
+          [](casty::actor_context<Tick>& own, Tick /*m*/) -> casty::task<void> {
+            co_await own.sleep(1s);
+          });
+    });
+  };
+  const auto start = [&](simulation::node& node) {
+    entities = node.system().spawn(behaviors::sharded(ticker, {.num_shards = 1}), tickers);
+  };
+  (void)simulation::run(counting_losses(1, lost), start, [&](simulation::cluster& nodes) {
+    nodes.run_for(5s);
+    for (int count = 0; count < 100; ++count) {
+      entities.value()["a"].tell(Tick{0});
+    }
+    nodes.run_for(500ms);
+
+    CHECK_FALSE(nodes[0].system().terminate(100ms));
+    CHECK(lost == 107);
+    entities.reset();
+  });
+}
+
+TEST_CASE("sharding/shard_finishing: only a failed journal makes a failed message a lost one") {
+  std::int64_t lost = 0;
+  World world;
+  const auto throwing = [](casty::actor_context<Tick>& ctx, Tick /*m*/) -> casty::task<void> {
+    co_await ctx.sleep(2s);
+    throw std::runtime_error("the handler refuses it");
+  };
+  const auto scenario = [&](simulation::cluster& nodes) {
+    REQUIRE(total_at(nodes[0]) == 0);
+    nodes[0].system().spawn(behaviors::receive<Tick>(throwing)).tell<Tick>(0);
+    nodes[0].set_disk(simulation::disk_state::full);
+    tick(world, 3);
+
+    CHECK_FALSE(nodes[0].system().terminate(20s));
+    CHECK(lost == 3);
+    world.refs.clear();
+  };
+  (void)simulation::run(
+      counting_losses(1, lost), [&](simulation::node& node) { host_meters(node, world); },
+      scenario);
 }
 
 TEST_CASE("sharding/shard_finishing: each accepted message is handled or counted, for many seeds") {

@@ -167,9 +167,8 @@ class entity_log {
     try {
       return settled_reply(std::move(reply), {*id_, sequence_, activity});
     } catch (const error& failure) {
-      note_failed_storage();
       place_->call_failed(*this, failure);
-      throw;
+      throw storage_failure(failure);
     }
   }
 

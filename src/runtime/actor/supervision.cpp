@@ -10,6 +10,7 @@
 #include "runtime/actor/timers.hpp"
 #include "runtime/messaging/ask.hpp"
 #include "runtime/messaging/ask_errors.hpp"
+#include "runtime/messaging/dead_letters.hpp"
 #include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/limited_log.hpp"
 #include "runtime/messaging/stashed_results.hpp"
@@ -208,6 +209,7 @@ void worker::fail(cell* actor, envelope* message, const std::exception_ptr& fail
   }
   if (message != nullptr) {
     const reason_scope explained(text_of_exception(failure));
+    const accepted_drop of_storage(system.is_terminating && is_storage_failure(failure));
     to_dead_letters(message, dead_letter_reason::failed);
   }
   if (effect_sink* sink = sink_of(system, handle_of(actor))) {

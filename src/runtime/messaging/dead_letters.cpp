@@ -115,17 +115,23 @@ void keep_for_observer(worker& worker, std::string_view type, const actor_handle
 }
 
 // A request to an entity is not lost: its sender retries it, or learns of the failure.
-void count_if_lost(system_services& system, const envelope* message,
-                   dead_letter_reason reason) noexcept {
+bool can_be_lost(envelope* message) noexcept {
+  if (message->kind == envelope_kind::system || message->kind == envelope_kind::reply ||
+      (message->flags & envelope::of_ask) != 0) {
+    return false;
+  }
+  const message_operations& type = *message->operations;
+  return !type.is_own || (type.is_tell != nullptr && type.is_tell(payload_address(message)));
+}
+
+void count_if_lost(system_services& system, envelope* message, dead_letter_reason reason) noexcept {
   using enum dead_letter_reason;
-  const bool is_of_program = message->kind != envelope_kind::system &&
-                             message->kind != envelope_kind::reply && !message->operations->is_own;
   const bool is_of_stop = reason == stopped || reason == no_such_actor ||
                           reason == system_terminated || reason == peer_lost;
   termination_state& termination = system.termination;
-  const bool is_lost = is_of_stop ? termination.is_cut_short || drops_accepted
-                                  : reason == failed && termination.has_failed_storage;
-  if (is_of_program && is_lost && (message->flags & envelope::of_ask) == 0) {
+  const bool is_lost =
+      is_of_stop ? termination.is_cut_short || drops_accepted : reason == failed && drops_accepted;
+  if (is_lost && can_be_lost(message)) {
     ++termination.lost_messages;
   }
 }
@@ -169,9 +175,13 @@ void count_uncommitted_tells(std::uint64_t count) noexcept {
   }
 }
 
-void note_failed_storage() noexcept {
-  if (termination_state* const termination = running_termination()) {
-    termination->has_failed_storage = true;
+bool is_storage_failure(const std::exception_ptr& failure) noexcept {
+  try {
+    std::rethrow_exception(failure);
+  } catch (const storage_failure&) {
+    return true;
+  } catch (...) {
+    return false;
   }
 }
 

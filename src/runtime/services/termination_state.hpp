@@ -15,8 +15,6 @@ struct termination_state {
   std::atomic<std::uint64_t> youngest_host = 0;
   /// Some work was not waited for. From then on, each message that a stop drops counts as lost.
   std::atomic<bool> is_cut_short = false;
-  /// A call of a journal has failed. From then on, a message that fails counts as lost, too.
-  std::atomic<bool> has_failed_storage = false;
   std::atomic<std::uint64_t> lost_messages = 0;
   /// Tells have gone to an owner that has never confirmed them. How many it has got is unknown.
   std::atomic<bool> has_unconfirmed_tells = false;

@@ -116,8 +116,8 @@ void finish_accepted_work(engine& system, duration until_for_program, duration u
     // Before the first pass, the shards have not watched their messages. A rest proves nothing
     // then, because a shard that has just started may have passed its tells on since.
     const bool is_finished = !pass->has_more_work && !is_first;
-    if (is_finished ||
-        (pass->has_foreign_messages && ++passes_under_load == passes_under_load_max)) {
+    const bool is_under_load = pass->has_foreign_messages && pass->waits_for_entities;
+    if (is_finished || (is_under_load && ++passes_under_load == passes_under_load_max)) {
       return;
     }
     if (system.now() >= until) {

@@ -61,6 +61,7 @@ struct message_operations {
   std::string_view name;
   bool is_own = false;  // the type is in the namespace casty
   bool is_urgent = false;
+  bool (*is_tell)(const void*) noexcept = nullptr;  // see `tell_check_of`
 };
 
 struct envelope {
@@ -109,11 +110,19 @@ inline constexpr void (*destructor_of<Message>)(void*) noexcept =
     sizeof(message_contains_a_view<Message>) == 0 ? nullptr : &destroy_message<Message>;
 
 template <class Message>
+inline constexpr bool is_own_message = meta::detail::pretty<Message>().starts_with("casty::");
+
+// Null unless the type is casty's own, and carries a message of the program. The function tells
+// whether that message is a tell, whose loss a termination counts.
+template <class Message>
+inline constexpr bool (*tell_check_of)(const void*) noexcept = nullptr;
+
+template <class Message>
 inline constexpr message_operations operations_of{
     destructor_of<Message>,   message_offset<Message>,
     message_bytes<Message>,   detail::chain_of(message_bytes<Message>),
-    meta::type_name<Message>, meta::detail::pretty<Message>().starts_with("casty::"),
-    marked_urgent<Message>};
+    meta::type_name<Message>, is_own_message<Message>,
+    marked_urgent<Message>,   tell_check_of<Message>};
 
 template <class Message>
 [[nodiscard, gnu::always_inline]] inline Message& payload_of(envelope* message) noexcept {

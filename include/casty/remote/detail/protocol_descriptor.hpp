@@ -39,6 +39,7 @@ inline constexpr casty::detail::message_operations received_operations = [] {
   made.name = meta::type_name<Message>;
   made.is_own = casty::detail::operations_of<Message>.is_own;
   made.is_urgent = casty::detail::marked_urgent<Message>;
+  made.is_tell = casty::detail::tell_check_of<Message>;
   return made;
 }();
 

@@ -75,6 +75,12 @@ struct routed {
   std::string entity;
   Message message;
 };
+/// Takes any `routed`, and reads only its header.
+[[nodiscard]] bool is_routed_tell(const void* message) noexcept;
+template <class Message>
+inline constexpr bool (*tell_check_of<routed<Message>>)(const void*) noexcept =
+    is_own_message<Message> ? nullptr : &is_routed_tell;
+
 /// Follows the last message that a node sends on an old path, and is forwarded like the messages
 /// before it. So all these messages have arrived when the reply to the flush arrives.
 struct shard_flush {
