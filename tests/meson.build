@@ -347,6 +347,7 @@ unit_tests = {
     'sharding/storage/journal_claims.cpp',
     'sharding/storage/journal_keeper.cpp',
     'sharding/storage/database_guard.cpp',
+    'sharding/storage/naming_check.cpp',
     'sharding/storage/start_guard.cpp',
     'sharding/storage/deletion_gate.cpp',
     'sharding/storage/event_deleter.cpp',

@@ -120,7 +120,7 @@ task<void> entity_log::recover(std::function<task<void>()> replay, std::function
       co_return;
     } catch (const journal_outage& outage) {
       if (++own_outages == own_outages_max) {
-        throw error(outage);
+        throw storage_failure(outage);
       }
     } catch (const error& failure) {
       if (failure.code() == errc::schema_mismatch || failure.code() == errc::unknown_type) {
@@ -218,8 +218,8 @@ bool entity_log::try_end_append(result<journal_status>& reply, bool is_new) {
   }
   end_journal_call(actor_, appended_, {});
   sequence_ += appended_;
-  if (admitted_.lacks_owner && !has_appended_) [[unlikely]] {
-    place_->take_name(*this);
+  if (!has_appended_ && (admitted_.lacks_owner || admitted_.lacks_naming)) [[unlikely]] {
+    place_->record_name(*this, admitted_);
   }
   has_appended_ = true;
   phase_ = phase::ready;

@@ -22,7 +22,9 @@ class wake_host;
 struct log_admission {
   std::uint64_t epoch = 0;
   epoch_floors floors;
-  bool lacks_owner = false;  // `take_name` follows the first append
+  // With one of these, `record_name` follows the first append.
+  bool lacks_owner = false;
+  bool lacks_naming = false;
 };
 
 struct append_options {
@@ -73,8 +75,8 @@ class log_place {
   }
   /// May turn the reply into a failure.
   virtual void append_ended(result<journal_status>& /*reply*/) const {}
-  /// Keeps the entities of other types from using the name of the log.
-  virtual void take_name(const entity_log& /*log*/) const {}
+  /// Stores the type that uses the name of the log, and how that type builds its names.
+  virtual void record_name(const entity_log& /*log*/, const log_admission& /*admitted*/) const {}
   virtual void delete_events(const entity_log& log, std::uint64_t sequence) const;
   /// A call has failed, and the log will throw `failure` unless this function throws.
   virtual void call_failed(const entity_log& /*log*/, const error& /*failure*/) const {}

@@ -23,10 +23,6 @@ using detail::log_admission;
 constexpr const char* closed_text = "an export or an import has closed the shard";
 constexpr std::string_view admitting = "becoming the writer";
 
-[[noreturn]] void throw_other_owner() {
-  throw detail::journal_outage(error(errc::unavailable, "the shard does not belong to this node"));
-}
-
 pending<journal_status> ask_to_write(const entity_log& log, const journal& store,
                                      const journal_writer& writer) {
   return detail::request_timed<journal_status>(
@@ -35,6 +31,10 @@ pending<journal_status> ask_to_write(const entity_log& log, const journal& store
 }
 
 }  // namespace
+
+void throw_other_owner() {
+  throw detail::journal_outage(error(errc::unavailable, "the shard does not belong to this node"));
+}
 
 // A held write of an earlier incarnation must reach the journal before this one is admitted.
 task<void> limited_place::open(const entity_log& log, log_admission& admitted,
@@ -74,10 +74,20 @@ task<void> limited_place::open(const entity_log& log, log_admission& admitted,
     auto checking = check_name_owner(log, access_->type());
     admitted.lacks_owner = co_await checking;
   }
+  if (access_->type().checks_naming() && detail::fencing_token_of(log.actor()) != nullptr &&
+      !parse_own_name(log.id())) {
+    auto checking = access_->naming().check(log, store(log));
+    admitted.lacks_naming = co_await checking;
+  }
 }
 
-void limited_place::take_name(const entity_log& log) const {
-  store_name_owner(log, access_->type().layout());
+void limited_place::record_name(const entity_log& log, const log_admission& admitted) const {
+  if (admitted.lacks_owner) {
+    store_name_owner(log, access_->type().layout());
+  }
+  if (admitted.lacks_naming) {
+    access_->naming().record(store(log));
+  }
 }
 
 task<void> limited_place::admit(const entity_log& /*log*/, log_admission& /*admitted*/,

@@ -16,6 +16,8 @@ namespace casty::sharding {
 
 class shard_access;
 
+[[noreturn]] void throw_other_owner();
+
 /// An export must see a still picture of the shard, although many actors write to its journal. So
 /// each log waits while the shard is held or closed, and postpones deletions while it is frozen.
 ///
@@ -32,7 +34,8 @@ class limited_place : public detail::log_place {
   void append(const detail::entity_log& log, std::vector<stored_value>& events,
               detail::append_options options, reply_to<journal_status>&& done) const final;
   void append_ended(result<journal_status>& reply) const final;
-  void take_name(const detail::entity_log& log) const final;
+  void record_name(const detail::entity_log& log,
+                   const detail::log_admission& admitted) const final;
   void delete_events(const detail::entity_log& log, std::uint64_t sequence) const final;
   void delete_erased(const detail::entity_log& log, std::uint64_t sequence) const final;
   void call_failed(const detail::entity_log& log, const error& failure) const override;

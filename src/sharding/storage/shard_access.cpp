@@ -15,6 +15,11 @@ namespace casty::sharding {
 
 namespace {
 
+struct id_reply {
+  journal_status status = {};
+  std::string id = {};
+};
+
 // No release can recover a data shard unless its oldest event begins a checkpoint, so its deletion
 // is never divided. Its size depends on the live data, and not on the age of the shard.
 bool is_single_call(const storage_layout& layout, std::uint64_t sequence,
@@ -281,6 +286,27 @@ void shard_access::check_name(detail::cell* actor, std::string_view entity) cons
                ? "that of a descendant begins with that of its entity, and descendant_separator"
                : "it must be name_prefix '" + *layout.name_prefix +
                      "' and the id, without descendant_separator"));
+}
+
+task<std::string> shard_access::id_of(detail::cell* entity) const {
+  if (type_->layout().is_singleton) {
+    co_return "";
+  }
+  auto asking = detail::request_journal<id_reply>(entity, [&](reply_to<id_reply> done) {
+    const detail::trace_switch untraced;
+    tell(shard_actor_,
+         runner_event([asker = detail::handle_of(entity), done](shard_runner& runner) {
+           if (const std::string* const id = runner.logic().id_of(asker)) {
+             done.tell({.id = *id});
+           }
+         }));
+  });
+  auto waiting = std::move(asking).within(duration::max()).outcome();
+  result<id_reply> reply = co_await waiting;
+  if (!reply) {
+    throw_other_owner();
+  }
+  co_return std::move(reply->id);
 }
 
 void shard_access::admit(const journal& named, std::uint64_t refused_epoch, std::string outage,

@@ -20,6 +20,7 @@
 #include "sharding/late_mail.hpp"
 #include "sharding/storage/event_deleter.hpp"
 #include "sharding/storage/log_places.hpp"
+#include "sharding/storage/naming_check.hpp"
 #include "sharding/storage/type_storage.hpp"
 #include "sharding/wake/shard_wakes.hpp"
 
@@ -77,6 +78,11 @@ class shard_access final : public detail::storage_host {
   // For the places of log_places.hpp.
   /// @throws  `casty::error` with bad_argument if `sharding_options::name_prefix` forbids the name.
   void check_name(detail::cell* actor, std::string_view entity) const;
+  [[nodiscard]] naming_check& naming() const noexcept { return naming_; }
+  /// The id of an entity of this shard. Empty for a singleton.
+  ///
+  /// @throws  `journal_outage` if the shard does not run the entity any more.
+  [[nodiscard]] task<std::string> id_of(detail::cell* entity) const;
   /// Replies when the shard is neither held nor closed. Fails if its token is retired before.
   void when_open(reply_to<journal_status> done) const;
   /// Replies when the actor may call `event_journal::admit`. See `admission_request`.
@@ -152,6 +158,7 @@ class shard_access final : public detail::storage_host {
   limited_place descendants_place_;
   fenced_place fenced_place_;
   std::unique_ptr<stream_place> stream_place_;  // null without replicas
+  mutable naming_check naming_{*this};
 
   mutable std::atomic<unsigned> limits_ = 0;
   mutable std::mutex mutex_;  // also for changes of the limits

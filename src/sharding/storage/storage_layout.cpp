@@ -68,6 +68,10 @@ std::string storage_layout::walk_entity(std::uint32_t shard) const {
   return "casty.walk/" + place_of(*this, shard);
 }
 
+std::string storage_layout::naming_entity(std::uint32_t part) const {
+  return "casty.naming/" + place_of(*this, part);
+}
+
 std::string storage_layout::offset_entity(const std::string& projection, std::uint32_t part) const {
   return projection_list_entity(part) + '/' + projection;
 }

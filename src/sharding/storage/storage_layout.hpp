@@ -55,6 +55,8 @@ struct storage_layout {
   [[nodiscard]] std::string wake_layout_entity() const;
   /// Its snapshot is the `walk_position` of the shard.
   [[nodiscard]] std::string walk_entity(std::uint32_t shard) const;
+  /// See naming_check.hpp.
+  [[nodiscard]] std::string naming_entity(std::uint32_t part) const;
   /// The number of this entity's snapshot is the offset of the projection.
   [[nodiscard]] std::string offset_entity(const std::string& projection, std::uint32_t part) const;
   // See projection_marks.hpp.

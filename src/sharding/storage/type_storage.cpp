@@ -50,6 +50,8 @@ type_storage::type_storage(clustered_actor_system& node, detail::shard_type_opti
               .name_prefix = settings.name_prefix,
               .descendant_separator = settings.descendant_separator},
       searches_for_prefix_(settings.searches_for_prefix),
+      checks_naming_(settings.form == type_form::sharded || settings.form == type_form::singleton),
+      starts_empty_(settings.starts_empty),
       lacks_events_(settings.expects_events),
       passivates_all_(settings.passivates_all),
       tokens_(type.num_shards) {

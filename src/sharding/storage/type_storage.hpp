@@ -73,6 +73,10 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   [[nodiscard]] bool checks_prefix_in_streams() const noexcept {
     return searches_for_prefix_ && layout_.has_streams();
   }
+  /// The program builds the `entity_id`. See naming_check.hpp.
+  [[nodiscard]] bool checks_naming() const noexcept { return checks_naming_; }
+  /// As in `sharding_options`.
+  [[nodiscard]] bool starts_empty() const noexcept { return starts_empty_; }
   /// The journal that an actor names to have its events in the parts.
   [[nodiscard]] journal named_journal() const { return journal_ ? *journal_ : in_memory_journal(); }
   [[nodiscard]] type_description describe() const;
@@ -132,6 +136,8 @@ class type_storage : public std::enable_shared_from_this<type_storage> {
   std::optional<journal> journal_;  // of the options
   storage_layout layout_;
   bool searches_for_prefix_;
+  bool checks_naming_;
+  bool starts_empty_;
   std::unique_ptr<type_limits> limits_;
   std::unique_ptr<walk_signals> walk_ = std::make_unique<walk_signals>();
   std::atomic<bool> has_other_journal_ = false;
