@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <iterator>
 #include <stdexcept>
 
 #include <openssl/evp.h>
+#include <boost/algorithm/hex.hpp>
 
 namespace ledger {
 
@@ -22,12 +24,8 @@ void check(int done) {
 }  // namespace
 
 std::string hex(std::span<const unsigned char> bytes) {
-  constexpr std::string_view digits = "0123456789abcdef";
   std::string text;
-  for (const unsigned char each : bytes) {
-    text += digits[each >> 4U];
-    text += digits[each & 15U];
-  }
+  boost::algorithm::hex_lower(bytes.begin(), bytes.end(), std::back_inserter(text));
   return text;
 }
 

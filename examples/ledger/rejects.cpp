@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <iterator>
+
+#include <boost/algorithm/hex.hpp>
 
 #include "ledger/csv/cells.hpp"
 #include "ledger/utf8.hpp"
@@ -11,12 +14,8 @@ namespace ledger {
 namespace {
 
 void append_escaped(std::string& to, std::string_view bytes) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
   for (const char each : bytes) {
-    const auto byte = static_cast<unsigned char>(each);
-    to += "\\x";
-    to += digits[byte / 16];
-    to += digits[byte % 16];
+    boost::algorithm::hex(&each, &each + 1, std::back_inserter(to += "\\x"));
   }
 }
 

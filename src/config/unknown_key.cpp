@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include <spdlog/fmt/fmt.h>
+
 namespace casty::detail {
 
 namespace {
@@ -61,11 +63,10 @@ std::string remedy_for(std::string_view key, std::span<const std::string_view> k
 
 // With the escapes that a key of TOML needs for control characters.
 std::string on_one_line(std::string_view key) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
   std::string text;
   for (const char letter : key) {
     if (const auto byte = static_cast<unsigned char>(letter); byte < ' ' || byte == 0x7F) {
-      text.append("\\u00").append({digits[byte >> 4U], digits[byte & 15U]});
+      text += fmt::format("\\u{:04X}", byte);
     } else {
       text += letter;
     }

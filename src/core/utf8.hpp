@@ -2,10 +2,11 @@
 /// Reads the characters of UTF-8.
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
+
+#include <boost/locale/utf.hpp>
 
 namespace casty::detail {
 
@@ -16,26 +17,12 @@ struct character {
 };
 
 [[nodiscard]] inline character first_character(std::string_view text) noexcept {
-  const auto byte = [&](std::size_t at) { return static_cast<unsigned char>(text[at]); };
-  const unsigned first = byte(0);
-  if (first < 0x80) {
-    return {first, 1};
-  }
-  const std::size_t length = first >= 0xF0 ? 4 : first >= 0xE0 ? 3 : 2;
-  if (first < 0xC2 || first > 0xF4 || text.size() < length) {
-    return {};
-  }
-  std::uint32_t code = first & (0x7FU >> length);
-  for (std::size_t at = 1; at < length; ++at) {
-    if ((byte(at) & 0xC0U) != 0x80) {
-      return {};
-    }
-    code = code << 6U | (byte(at) & 0x3FU);
-  }
-  constexpr std::array<std::uint32_t, 5> least{0, 0, 0x80, 0x800, 0x10000};
-  const bool is_surrogate = code >= 0xD800 && code <= 0xDFFF;
-  return code < least[length] || is_surrogate || code > 0x10FFFF ? character{}
-                                                                 : character{code, length};
+  namespace utf = boost::locale::utf;
+  const char* end = text.data();
+  const utf::code_point code = utf::utf_traits<char>::decode(end, text.data() + text.size());
+  return code == utf::illegal || code == utf::incomplete
+             ? character{}
+             : character{code, static_cast<std::size_t>(end - text.data())};
 }
 
 // Control characters (C0, C1), line separators, and what changes the direction of text: see

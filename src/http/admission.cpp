@@ -77,21 +77,6 @@ std::string entity_id_in(const route_path& path) {
   return id;
 }
 
-// The names and values are still percent-encoded. A plus sign is a space, as in an HTML form.
-std::vector<wire::query_parameter> split_query(std::string_view query) {
-  std::vector<wire::query_parameter> parameters;
-  while (!query.empty()) {
-    std::string pair(query.substr(0, query.find('&')));
-    query.remove_prefix(std::min(pair.size() + 1, query.size()));
-    std::ranges::replace(pair, '+', ' ');
-    if (const std::size_t sign = pair.find('='); !pair.empty()) {
-      parameters.emplace_back(pair.substr(0, sign),
-                              sign == std::string::npos ? "" : pair.substr(sign + 1));
-    }
-  }
-  return parameters;
-}
-
 // Returns the position of the field.
 std::optional<std::size_t> field_named(const wire::form& request, std::string_view encoded_name) {
   try {
@@ -113,7 +98,7 @@ void check_post(const admitted_request& request, const request_head& head, std::
     throw problem{415, "bad_content_type", "send Content-Type: application/json"};
   }
   const wire::form& message = *request.to->forms->root();
-  for (const wire::query_parameter& each : split_query(query)) {
+  for (const wire::query_parameter& each : observe::split_query(query)) {
     if (const auto position = field_named(message, each.first)) {
       throw problem{400, "bad_query",
                     wire::is_caller(*message.parts[*position])
@@ -126,7 +111,7 @@ void check_post(const admitted_request& request, const request_head& head, std::
 
 void complete_get(admitted_request& request, const request_head& head, std::string_view query) {
   request.is_get = true;
-  for (const auto& [name, value] : split_query(query)) {
+  for (const auto& [name, value] : observe::split_query(query)) {
     request.parameters.emplace_back(observe::percent_decoded(name),
                                     observe::percent_decoded(value));
   }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "core/hex_text.hpp"
+
 namespace casty::observe {
 
 namespace {
@@ -16,13 +18,22 @@ std::string_view take_until(std::string_view& text, char separator) {
 
 }  // namespace
 
+std::vector<std::pair<std::string, std::string>> split_query(std::string_view text) {
+  std::string with_spaces(text);
+  std::ranges::replace(with_spaces, '+', ' ');
+  std::vector<std::pair<std::string, std::string>> parameters;
+  for (std::string_view rest = with_spaces; !rest.empty();) {
+    if (std::string_view parameter = take_until(rest, '&'); !parameter.empty()) {
+      const std::string_view name = take_until(parameter, '=');
+      parameters.emplace_back(name, parameter);
+    }
+  }
+  return parameters;
+}
+
 query::query(std::string_view target) : path_(take_until(target, '?')) {
-  std::string parameters(target);
-  std::ranges::replace(parameters, '+', ' ');
-  for (std::string_view rest = parameters; !rest.empty();) {
-    std::string_view parameter = take_until(rest, '&');
-    const std::string name = percent_decoded(take_until(parameter, '='));
-    values_[name] = percent_decoded(parameter);
+  for (const auto& [name, value] : split_query(target)) {
+    values_[percent_decoded(name)] = percent_decoded(value);
   }
 }
 
@@ -63,17 +74,10 @@ std::string percent_decoded(std::string_view text) {
 }
 
 std::string percent_encoded(std::string_view text) {
-  std::string encoded;
-  for (const char each : text) {
-    const auto byte = static_cast<unsigned char>(each);
-    if (byte > ' ' && byte <= '~' &&
-        std::string_view("%&+#").find(each) == std::string_view::npos) {
-      encoded += each;
-    } else {
-      encoded += {'%', "0123456789ABCDEF"[byte >> 4U], "0123456789ABCDEF"[byte & 15U]};
-    }
-  }
-  return encoded;
+  return detail::percent_encoded(text, [](char each) {
+    return each > ' ' && each <= '~' &&
+           std::string_view("%&+#").find(each) == std::string_view::npos;
+  });
 }
 
 }  // namespace casty::observe

@@ -7,6 +7,8 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 namespace casty::observe {
 
@@ -35,6 +37,8 @@ class query {
   std::map<std::string, std::string> values_;
 };
 
+/// The names and values are still percent-encoded. A plus sign is a space, as in an HTML form.
+[[nodiscard]] std::vector<std::pair<std::string, std::string>> split_query(std::string_view text);
 /// A plus sign stays one, as in a path.
 ///
 /// @throws  `query_failure`.

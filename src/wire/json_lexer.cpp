@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <charconv>
 #include <cstddef>
+#include <iterator>
+
+#include <boost/locale/utf.hpp>
 
 #include "core/utf8.hpp"
 
@@ -11,12 +14,7 @@ namespace casty::wire {
 namespace {
 
 void append_character(std::string& to, unsigned code) {
-  const unsigned following = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-  const unsigned mark = following == 0 ? 0 : 0xFF80U >> following;
-  to += static_cast<char>(mark | (code >> (6 * following)));
-  for (unsigned left = following; left != 0; --left) {
-    to += static_cast<char>(0x80U | ((code >> (6 * (left - 1))) & 0x3FU));
-  }
+  boost::locale::utf::utf_traits<char>::encode(code, std::back_inserter(to));
 }
 
 // Counts the leading bytes of a string's content that stand for themselves, and need no decoding.

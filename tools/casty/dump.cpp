@@ -12,6 +12,7 @@
 
 #include <boost/json/parse.hpp>
 
+#include "core/hex_text.hpp"
 #include "json.hpp"
 #include "node_client.hpp"
 #include "observe/query.hpp"
@@ -25,17 +26,8 @@ namespace {
 std::string fully_encoded(std::string_view id) {
   constexpr std::string_view plain =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._";
-  constexpr std::string_view digits = "0123456789ABCDEF";
-  std::string encoded;
-  for (const char each : id) {
-    if (plain.find(each) != std::string_view::npos) {
-      encoded += each;
-    } else {
-      const auto byte = static_cast<unsigned char>(each);
-      encoded += {'%', digits[byte >> 4U], digits[byte & 15U]};
-    }
-  }
-  return encoded;
+  return casty::detail::percent_encoded(
+      id, [plain](char each) { return plain.find(each) != std::string_view::npos; });
 }
 
 // A node begins each line with `id`, and with `key` if `id` is not exact. The printed line has

@@ -18,6 +18,7 @@
 #include "archive_check.hpp"
 #include "arguments.hpp"
 #include "copy_report.hpp"
+#include "core/hex_text.hpp"
 #include "data_report.hpp"
 #include "dump.hpp"
 #include "inspect.hpp"
@@ -206,16 +207,8 @@ int claim(const arguments& asked, const tool::node_client& node) {
 
 // One word of a request.
 std::string escaped(const std::string& text) {
-  std::string word;
-  for (const char each : text) {
-    const auto byte = static_cast<unsigned char>(each);
-    if (byte <= ' ' || byte == '%') {
-      word += {'%', "0123456789abcdef"[byte >> 4U], "0123456789abcdef"[byte & 15U]};
-    } else {
-      word += each;
-    }
-  }
-  return word;
+  return casty::detail::percent_encoded(
+      text, [](unsigned char each) { return each > ' ' && each != '%'; });
 }
 
 // A node closes the connection if a request is too long.

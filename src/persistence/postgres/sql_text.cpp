@@ -1,23 +1,8 @@
 #include "persistence/postgres/sql_text.hpp"
 
-#include <cstddef>
-#include <span>
+#include "core/hex_text.hpp"
 
 namespace casty::postgres {
-
-namespace {
-
-void append_hex(std::string& to, byte_view bytes) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::size_t at = to.size();
-  to.resize(at + (2 * bytes.size()));
-  for (const std::byte each : bytes) {
-    to[at++] = digits[std::to_integer<unsigned>(each) >> 4U];
-    to[at++] = digits[std::to_integer<unsigned>(each) & 15U];
-  }
-}
-
-}  // namespace
 
 // The statements after a lock must see what its former holder has committed.
 std::string begin_write(std::string_view columns) {
@@ -39,7 +24,7 @@ std::string select_write_settings(std::string_view columns) {
 // Between dollar signs, a backslash does not depend on `standard_conforming_strings`.
 std::string literal_of(std::string_view bytes) {
   std::string text = R"($$\x)";
-  append_hex(text, std::as_bytes(std::span(bytes)));
+  detail::append_hex(text, bytes);
   return text + "$$::bytea";
 }
 
@@ -48,13 +33,15 @@ void array_text::add(std::int64_t number) {
   elements_ += std::to_string(number);
 }
 
-void array_text::add(byte_view bytes) {
+void array_text::add(std::string_view bytes) {
   elements_ += empty() ? R"(\\x)" : R"(,\\x)";
-  append_hex(elements_, bytes);
+  detail::append_hex(elements_, bytes);
   has_bytes_ = has_bytes_ || !bytes.empty();
 }
 
-void array_text::add(std::string_view bytes) { add(std::as_bytes(std::span(bytes))); }
+void array_text::add(byte_view bytes) {
+  add(std::string_view(reinterpret_cast<const char*>(bytes.data()), bytes.size()));
+}
 
 std::string array_text::literal(std::string_view type) const {
   return untyped_literal() + "::" + std::string(type) + "[]";

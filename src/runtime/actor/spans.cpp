@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "casty/runtime/trace.hpp"
+#include "core/hex_text.hpp"
 #include "runtime/messaging/ask_errors.hpp"
 #include "runtime/messaging/traced_messages.hpp"
 #include "runtime/services/system_services.hpp"
@@ -124,8 +125,8 @@ void report_span(system_services& system, const actor_handle& actor, const open_
   const no_turn outside;
   try {
     (*hook)({.trace_id = ended.parent.trace_id(),
-             .span_id = span_id_text(ended.id != 0 ? ended.id : new_span_id(system)),
-             .parent_id = ended.parent.span == 0 ? "" : span_id_text(ended.parent.span),
+             .span_id = hex_of_number(ended.id != 0 ? ended.id : new_span_id(system)),
+             .parent_id = ended.parent.span == 0 ? "" : hex_of_number(ended.parent.span),
              .name = ended.name,
              .system = system.name,
              .actor = actor.actor == nullptr ? "" : shown_path_of(system, actor),

@@ -8,6 +8,7 @@
 
 #include "casty/core/error.hpp"
 #include "casty/core/terminated.hpp"
+#include "core/hex_text.hpp"
 #include "runtime/services/printable_text.hpp"
 
 namespace casty::detail {
@@ -167,15 +168,9 @@ void check_name(std::string_view name) {
 }
 
 std::string name_in_path(std::string_view name) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
-  std::string text;
-  for (const char letter : name) {
-    if (is_plain_in_path(letter) && (letter != '$' || !text.empty())) {
-      text += letter;
-    } else {
-      const auto byte = static_cast<unsigned char>(letter);
-      text += {'%', digits[byte >> 4U], digits[byte & 15U]};
-    }
+  std::string text = percent_encoded(name, is_plain_in_path);
+  if (text.starts_with('$')) {
+    text.replace(0, 1, "%24");
   }
   return text;
 }

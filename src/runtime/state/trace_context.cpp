@@ -3,20 +3,14 @@
 #include <charconv>
 #include <cstddef>
 
+#include "core/hex_text.hpp"
+
 namespace casty::detail {
 
-std::string span_id_text(std::uint64_t number) {
-  std::string text(16, '0');
-  for (std::size_t at = text.size(); at > 0; number >>= 4U) {
-    text[--at] = "0123456789abcdef"[number & 15U];
-  }
-  return text;
-}
-
-std::string trace_context::trace_id() const { return span_id_text(high) + span_id_text(low); }
+std::string trace_context::trace_id() const { return hex_of_number(high) + hex_of_number(low); }
 
 std::string trace_context::text() const {
-  return "00-" + trace_id() + '-' + span_id_text(span) + '-' + span_id_text(flags).substr(14);
+  return "00-" + trace_id() + '-' + hex_of_number(span) + '-' + hex_of_number(flags).substr(14);
 }
 
 // "00-TRACE-PARENT-FLAGS". Later versions may add further fields.

@@ -41,8 +41,6 @@ struct trace_context {
 /// The inverse of `text`. The result is not active if the text is invalid.
 [[nodiscard]] trace_context parse_trace(std::string_view text) noexcept;
 
-/// 16 hexadecimal digits.
-[[nodiscard]] std::string span_id_text(std::uint64_t number);
 
 /// Only `set_trace` changes it.
 __attribute__((

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/hex_text.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/storage/journal_calls.hpp"
 #include "sharding/storage/storage_layout.hpp"
@@ -31,12 +32,8 @@ task<std::optional<claim_renewal>> load_renewal(pending<snapshot_result> call) {
 }
 
 std::string prefix_note_of(std::string_view name_prefix) {
-  constexpr std::string_view digits = "0123456789abcdef";
   std::string note = "name_prefix=";
-  for (const char each : name_prefix) {
-    note += digits[static_cast<unsigned char>(each) / digits.size()];
-    note += digits[static_cast<unsigned char>(each) % digits.size()];
-  }
+  detail::append_hex(note, name_prefix);
   return note + ';';
 }
 
