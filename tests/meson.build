@@ -544,6 +544,7 @@ unit_tests = {
     'net/transport/tls_context.cpp',
     'net/transport/tls_key_updates.cpp',
     'net/transport/tls_simulated.cpp',
+    'net/transport/tls_trust.cpp',
     'net/transport/transport.cpp',
     'net/peer/channel.cpp',
   ],
@@ -666,6 +667,7 @@ has_stores = libpq.found() and postgres_tools.found() and etcd.found()
 if has_stores
   unit_tests += {
     'stores': [
+      'cluster/services/storage_opening.cpp',
       'consensus/etcd/endpoint_list.cpp',
       'consensus/etcd/etcd_store.cpp',
       'consensus/postgres/postgres_store.cpp',

@@ -201,6 +201,10 @@ std::string place_of(const std::string& path) {
 void remove_file(const std::string& path) {
   struct stat status = {};
   if (::stat(path.c_str(), &status) != 0) {
+    if (errno != ENOENT && errno != ENOTDIR) {
+      throw file_error("cannot remove the old " + path + ": " +
+                       std::generic_category().message(errno));
+    }
     return;
   }
   if (!S_ISREG(status.st_mode) || ::unlink(path.c_str()) != 0) {

@@ -543,7 +543,13 @@ configuration load_config() {
   for (;; folder = folder.parent_path()) {
     const fs::path candidate = folder / "casty.toml";
     std::error_code unreadable;
-    if (fs::exists(fs::symlink_status(candidate, unreadable))) {
+    const fs::file_status found = fs::symlink_status(candidate, unreadable);
+    if (!fs::status_known(found)) {
+      throw config_error(candidate.string(), 0, 0,
+                         "cannot be looked up: " + unreadable.message() +
+                             "; start the program in another folder, or pass a path");
+    }
+    if (fs::exists(found)) {
       detail::check_owner(candidate.string());
       if (fs::status(candidate, unreadable).type() == fs::file_type::not_found) {
         throw config_error(candidate.string(), 0, 0,

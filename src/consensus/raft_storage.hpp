@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <exception>
 #include <functional>
 #include <optional>
 #include <string>
@@ -38,13 +39,30 @@ class raft_storage {
   /// Called on the event loop; null when the write is durable.
   using write_result = std::function<void(const error* failure)>;
 
+  /// Called on the event loop, with the stored log if there is one, or with the failure.
+  using open_result = std::function<void(std::optional<stored_log>, std::exception_ptr failure)>;
+
   virtual ~raft_storage() = default;
 
-  /// The log of an earlier process; nothing if there is none, or if it was damaged. Blocks.
+  /// The log of an earlier process; nothing if there is none, or if it was damaged. It blocks,
+  /// so it is for the start of a node, before the event loop runs.
   ///
-  /// @throws  `disk_outage`, like `create`.
+  /// @throws  `disk_outage`, or `casty::error` if the storage cannot be used.
   [[nodiscard]] virtual std::optional<stored_log> load() = 0;
-  /// Starts a new log in place of any earlier one. Blocks.
+  /// Takes the place of `load` while the event loop runs. `done` may be called at once. It is not
+  /// called after the end of the storage.
+  virtual void open(bool loads, open_result done) {
+    std::optional<stored_log> stored;
+    std::exception_ptr failure;
+    try {
+      stored = loads ? load() : std::nullopt;
+    } catch (const error&) {
+      failure = std::current_exception();
+    }
+    done(std::move(stored), failure);
+  }
+  /// Starts a new log in place of any earlier one. It is durable at the latest with the next write,
+  /// which then also reports its failure.
   ///
   /// @param founded  The first state of a new cluster, equal on all founders. A node that joins a
   ///                 cluster has none.

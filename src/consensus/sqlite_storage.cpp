@@ -11,6 +11,7 @@
 #include "consensus/raft_codec.hpp"
 #include "core/error_detail.hpp"
 #include "persistence/checksum.hpp"
+#include "persistence/folders.hpp"
 #include "persistence/sqlite/database.hpp"
 #include "persistence/sqlite/log_mark.hpp"
 #include "persistence/write_ahead_log.hpp"
@@ -40,7 +41,6 @@ std::int64_t checksum_of(std::int64_t id, byte_view content) noexcept {
 
 }  // namespace
 
-// After its constructor, `load` and `create`, only the disk's thread uses it.
 class sqlite_storage::log_file {
  public:
   // An error of the disk waits for the first use, so that the lock stays.
@@ -373,85 +373,207 @@ class sqlite_storage::log_file {
   std::uint64_t last_index_ = 0;
 };
 
+// Opens the file, and replaces a damaged one. Apart from the `load` at the start of a node, only
+// the disk's thread uses it.
+class sqlite_storage::log_place {
+ public:
+  explicit log_place(std::string path) : path_(std::move(path)) {}
+
+  // For which the file was deleted since the last call; empty if it was not.
+  [[nodiscard]] std::string take_damage() { return std::exchange(damage_, {}); }
+
+  void open() {
+    if (file_) {
+      return;
+    }
+    const std::filesystem::path folder = std::filesystem::path(path_).parent_path();
+    if (const std::error_code failed =
+            folder.empty() ? std::error_code() : casty::detail::create_durable_folder(folder)) {
+      throw error(errc::unavailable, "data_dir '" + folder.string() + "': " + failed.message());
+    }
+    if (!is_intact([this] { open_file(); })) {
+      open_file();
+    }
+  }
+
+  [[nodiscard]] std::optional<stored_log> load() {
+    open();
+    std::optional<stored_log> stored;
+    if (!is_intact([&] { stored = file_->use([this] { return file_->load(); }); })) {
+      open_file();
+    }
+    return stored;
+  }
+
+  void create(const log_identity& identity, snapshot founded) {
+    unwritten_ = {identity, {.saved = std::move(founded)}};
+    finish_creation();
+  }
+
+  void keep_note(std::string note) {
+    if (unwritten_) {
+      unwritten_->note = std::move(note);
+      finish_creation();
+    } else {
+      file_->keep_note(std::move(note));
+    }
+  }
+
+  void write(const storage_write& written) {
+    finish_creation();
+    file_->write(written);
+  }
+
+ private:
+  void open_file() {
+    try {
+      file_.emplace(path_);
+    } catch (const sqlite::disk_failure& failure) {
+      throw disk_outage(failure);
+    }
+  }
+
+  // Deletes the file if `work` finds it damaged.
+  template <class Work>
+  bool is_intact(const Work& work) {
+    try {
+      work();
+      return true;
+    } catch (const error& failure) {
+      if (failure.code() != errc::corrupt) {
+        throw;
+      }
+      discard(failure);
+      return false;
+    }
+  }
+
+  void discard(const error& reason) {
+    damage_ = reason.what();
+    file_.reset();
+    for (const std::string_view suffix : {"", "-wal", "-shm", "-journal"}) {
+      std::error_code failure;
+      std::filesystem::remove(path_ + std::string(suffix), failure);
+      if (failure) {
+        throw error(errc::unavailable,
+                    path_ + " is damaged and cannot be removed: " + failure.message());
+      }
+    }
+  }
+
+  // After a failure, the next write tries again, and reports it.
+  void finish_creation() {
+    if (!unwritten_) {
+      return;
+    }
+    const auto create_file = [this] {
+      open();
+      try {
+        file_->use([this] { file_->create(unwritten_->identity, unwritten_->state.saved); });
+      } catch (const sqlite::moved_file&) {
+        file_.reset();  // the new log needs nothing of it, so the next attempt opens another one
+        throw;
+      }
+    };
+    if (!is_intact(create_file)) {
+      create_file();
+    }
+    if (std::string note = std::exchange(unwritten_, std::nullopt)->note; !note.empty()) {
+      file_->keep_note(std::move(note));
+    }
+  }
+
+  std::string path_;
+  std::string damage_;
+  std::optional<log_file> file_;
+  std::optional<stored_log> unwritten_;  // a new log that the file does not have yet
+};
+
 sqlite_storage::sqlite_storage(const std::string& path, disk_thread& thread, damage_report report)
-    : path_(path),
-      thread_(thread),
+    : thread_(thread),
       report_(std::move(report)),
-      alive_(std::make_shared<const int>()) {
-  open();
-}
+      place_(std::make_shared<log_place>(path)),
+      alive_(std::make_shared<const int>()) {}
 
 // Closing the file syncs it, so it may block.
 sqlite_storage::~sqlite_storage() {
-  thread_.run([file = std::move(file_)]() mutable { file.reset(); }, [] {});
+  thread_.run([place = std::move(place_)]() mutable { place.reset(); }, [] {});
 }
 
-void sqlite_storage::open() {
-  try {
-    file_ = std::make_shared<log_file>(path_);
-  } catch (const sqlite::disk_failure& failure) {
-    throw disk_outage(failure);
-  } catch (const error& failure) {
-    if (failure.code() != errc::corrupt) {
-      throw;
-    }
-    discard(failure);
-  }
+std::optional<stored_log> sqlite_storage::load() try {
+  std::optional<stored_log> stored = place_->load();
+  report(place_->take_damage());
+  return stored;
+} catch (const error&) {
+  report(place_->take_damage());
+  throw;
 }
 
-void sqlite_storage::discard(const error& reason) {
-  damage_ = reason.what();
-  if (report_) {
-    report_(damage_);
-  }
-  file_.reset();
-  for (const std::string_view suffix : {"", "-wal", "-shm", "-journal"}) {
-    std::error_code failure;
-    std::filesystem::remove(path_ + std::string(suffix), failure);
-    if (failure) {
-      throw error(errc::unavailable,
-                  path_ + " is damaged and cannot be removed: " + failure.message());
-    }
-  }
-  file_ = std::make_shared<log_file>(path_);
-}
-
-std::optional<stored_log> sqlite_storage::load() {
-  try {
-    return file_->use([this] { return file_->load(); });
-  } catch (const error& failure) {
-    if (failure.code() != errc::corrupt) {
-      throw;
-    }
-    discard(failure);
-    return std::nullopt;
-  }
+void sqlite_storage::open(bool loads, open_result done) {
+  const auto stored = std::make_shared<std::optional<stored_log>>();
+  run_on_thread(
+      [loads, stored](log_place& place) {
+        place.open();
+        *stored = loads ? place.load() : std::nullopt;
+      },
+      [stored, done = std::move(done)](const std::exception_ptr& failure) {
+        done(std::move(*stored), failure);
+      });
 }
 
 stored_log sqlite_storage::create(const log_identity& identity, snapshot founded) {
-  file_->use([&] { file_->create(identity, founded); });
+  run_on_thread([identity, founded](log_place& place) { place.create(identity, founded); }, {});
   return {identity, {.saved = std::move(founded)}};
 }
 
 void sqlite_storage::keep_note(std::string note) {
-  thread_.run([file = file_, note = std::move(note)] { file->keep_note(note); }, [] {});
+  run_on_thread([note = std::move(note)](log_place& place) { place.keep_note(note); }, {});
 }
 
 void sqlite_storage::write(storage_write written, write_result done) {
-  const auto failure = std::make_shared<std::optional<error>>();
+  run_on_thread([written = std::move(written)](log_place& place) { place.write(written); },
+                [done = std::move(done)](const std::exception_ptr& failure) {
+                  std::optional<error> thrown;
+                  try {
+                    failure == nullptr ? void() : std::rethrow_exception(failure);
+                  } catch (const error& caught) {
+                    thrown = caught;
+                  }
+                  done(thrown ? &*thrown : nullptr);
+                });
+}
+
+void sqlite_storage::run_on_thread(std::function<void(log_place&)> work,
+                                   std::function<void(const std::exception_ptr&)> done) {
+  struct outcome {
+    std::exception_ptr failure;
+    std::string damage;
+  };
+  const auto ended = std::make_shared<outcome>();
   thread_.run(
-      [file = file_, failure, written = std::move(written)] {
+      [place = place_, ended, work = std::move(work)] {
         try {
-          file->write(written);
-        } catch (const error& thrown) {
-          *failure = thrown;
+          work(*place);
+        } catch (const error&) {
+          ended->failure = std::current_exception();
         }
+        ended->damage = place->take_damage();
       },
-      [alive = std::weak_ptr(alive_), failure, done = std::move(done)] {
-        if (!alive.expired()) {
-          done(failure->has_value() ? &**failure : nullptr);
+      [this, alive = std::weak_ptr(alive_), ended, done = std::move(done)] {
+        if (alive.expired()) {
+          return;
+        }
+        report(ended->damage);
+        if (done) {
+          done(ended->failure);
         }
       });
+}
+
+void sqlite_storage::report(const std::string& damage) const {
+  if (report_ && !damage.empty()) {
+    report_(damage);
+  }
 }
 
 }  // namespace casty::consensus

@@ -2,6 +2,7 @@
 /// Stores a Raft log in one SQLite file, which survives the process and a loss of power.
 #pragma once
 
+#include <exception>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -30,12 +31,11 @@ class sqlite_storage final : public raft_storage {
  public:
   using damage_report = std::function<void(std::string_view damage)>;
 
-  /// Opens or creates the file, and locks it.
+  /// The first use opens or creates the file and its folder, and locks the file. That fails with
+  /// unavailable if another process has it open.
   ///
   /// @param thread  Outlives the storage, and closes the file after its end.
-  /// @param report  Called by the constructor or by `load`, before a damaged log is deleted.
-  /// @throws  `casty::error` with unavailable, also if another process has the file open.
-  ///          `disk_outage` if the disk cannot create the file.
+  /// @param report  Called when a damaged log was deleted.
   sqlite_storage(const std::string& path, disk_thread& thread, damage_report report = {});
   sqlite_storage(const sqlite_storage&) = delete;
   sqlite_storage& operator=(const sqlite_storage&) = delete;
@@ -43,24 +43,23 @@ class sqlite_storage final : public raft_storage {
 
   /// Counts as a restart, so call it once.
   [[nodiscard]] std::optional<stored_log> load() override;
+  void open(bool loads, open_result done) override;
   [[nodiscard]] stored_log create(const log_identity& identity, snapshot founded) override;
   void write(storage_write written, write_result done) override;
   void keep_note(std::string note) override;
 
-  /// The damage for which a log was discarded; empty if there was none.
-  [[nodiscard]] const std::string& damage() const noexcept { return damage_; }
-
  private:
   class log_file;
+  class log_place;
 
-  void open();
-  void discard(const error& reason);
+  /// @param done  May be empty. It gets the `casty::error` of the work, or null.
+  void run_on_thread(std::function<void(log_place&)> work,
+                     std::function<void(const std::exception_ptr&)> done);
+  void report(const std::string& damage) const;
 
-  std::string path_;
   disk_thread& thread_;
   damage_report report_;
-  std::string damage_;
-  std::shared_ptr<log_file> file_;    // shared with the writes on the thread
+  std::shared_ptr<log_place> place_;  // shared with the work on the thread
   std::shared_ptr<const int> alive_;  // ends with this object, and later results are ignored
 };
 

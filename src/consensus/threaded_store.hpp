@@ -17,7 +17,7 @@ namespace casty::consensus {
 class threaded_store final : public log_store {
  public:
   threaded_store(std::unique_ptr<store_client> client, net::transport& transport)
-      : client_(std::move(client)), thread_(transport) {}
+      : client_(std::move(client)), thread_(transport, "casty-agreedlog") {}
 
   void send(store_request request, std::function<void(const store_reply&)> done) override {
     const auto reply = std::make_shared<store_reply>();

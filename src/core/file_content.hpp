@@ -11,12 +11,15 @@
 #include <memory>
 #include <string>
 
+#include "os/files.hpp"
+
 namespace casty::detail {
 
 using open_file = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
 
 /// Null if `errno` has the reason.
 [[nodiscard]] inline open_file open_for_reading(const std::string& path) noexcept {
+  os::assert_may_wait_for_files();
   return {std::fopen(path.c_str(), "rbe"), &std::fclose};
 }
 

@@ -11,6 +11,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/thread_pool.hpp>
 
+#include "os/files.hpp"
 #include "runtime/services/thread_name.hpp"
 
 namespace casty::observe {
@@ -29,6 +30,7 @@ io_threads::io_threads(std::function<void(const char*)> report)
     : pools_(std::make_unique<pools>()) {
   asio::post(pools_->socket_thread, [&sockets = pools_->sockets, report = std::move(report)] {
     detail::name_this_thread("casty-observe");
+    const os::file_ban ban;
     const auto work = asio::make_work_guard(sockets);
     while (!sockets.stopped()) {
       try {

@@ -11,14 +11,19 @@
 #endif
 
 #include <array>
+#include <cassert>
 #include <cerrno>
 #include <cstddef>
 #include <cstdlib>
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
 namespace casty::os {
 
 namespace {
+
+[[maybe_unused]] constinit thread_local unsigned file_bans = 0;
 
 int error_unless_zero(long result) noexcept { return result == 0 ? 0 : errno; }
 
@@ -53,9 +58,23 @@ void bypass_cache([[maybe_unused]] int file) noexcept {
 
 }  // namespace
 
+#ifndef NDEBUG
+file_ban::file_ban() noexcept { ++file_bans; }
+file_ban::~file_ban() { --file_bans; }
+
+void assert_may_wait_for_files() noexcept {
+  assert(file_bans == 0 && "no thread of the network, and no routing thread, waits for a file");
+}
+#endif
+
+bool proves_absence(int error_number) noexcept {
+  return error_number == ENOENT || error_number == ENOTDIR;
+}
+
 // `stat` also asks for the times of the file. Since Linux 6.13, the next write then changes the
 // inode, which slows down its sync. `stat` remains for sandboxes that forbid `statx`.
 file_identity identity_of(const char* path) noexcept {
+  assert_may_wait_for_files();
 #if CASTY_OS_LINUX && defined(STATX_INO)
   if (struct statx place = {}; ::statx(AT_FDCWD, path, 0, STATX_INO, &place) == 0) {
     return {makedev(place.stx_dev_major, place.stx_dev_minor), place.stx_ino};
@@ -71,6 +90,7 @@ file_identity identity_of_open_file(int file) noexcept {
 }
 
 file_stamp stamp_of(const std::string& path) noexcept {
+  assert_may_wait_for_files();
   struct stat found = {};
   if (::stat(path.c_str(), &found) != 0) {
     return {};
@@ -83,9 +103,20 @@ file_stamp stamp_of(const std::string& path) noexcept {
   return {identity_in(found), found.st_size, changed.tv_sec, changed.tv_nsec};
 }
 
-bool may_write(const std::string& path) noexcept { return ::access(path.c_str(), W_OK) == 0; }
+std::optional<disk_space> space_at(const std::string& path) {
+  assert_may_wait_for_files();
+  std::error_code failed;
+  const std::filesystem::space_info found = std::filesystem::space(path, failed);
+  return failed ? std::nullopt : std::optional(disk_space{found.capacity, found.available});
+}
+
+bool may_write(const std::string& path) noexcept {
+  assert_may_wait_for_files();
+  return ::access(path.c_str(), W_OK) == 0;
+}
 
 bool is_first_page_readable(const char* path) noexcept {
+  assert_may_wait_for_files();
   constexpr std::size_t first_page_bytes = 4096;
   const descriptor file(::open(path, O_RDONLY | O_CLOEXEC));
   if (!file) {
@@ -97,6 +128,7 @@ bool is_first_page_readable(const char* path) noexcept {
 }
 
 int sync_file(const descriptor& file) noexcept {
+  assert_may_wait_for_files();
 #if CASTY_OS_LINUX
   return error_unless_zero(::fdatasync(file.number()));
 #else
@@ -105,11 +137,13 @@ int sync_file(const descriptor& file) noexcept {
 }
 
 int sync_folder(const char* path) noexcept {
+  assert_may_wait_for_files();
   const descriptor folder(::open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   return folder ? sync_with_metadata(folder.number()) : errno;
 }
 
 int sync_file_system(const descriptor& file) noexcept {
+  assert_may_wait_for_files();
 #if CASTY_OS_LINUX
   return error_unless_zero(::syncfs(file.number()));
 #elif defined(__APPLE__)
@@ -123,41 +157,59 @@ int sync_file_system(const descriptor& file) noexcept {
 
 // It never opens a file that exists: closing that would drop the POSIX locks of this process.
 int create_private_file(const char* path) noexcept {
+  assert_may_wait_for_files();
   const descriptor made(::open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
   return made ? 0 : errno;
 }
 
+// With O_EXCL, `open` does not follow a link.
+int create_private_target(const char* path) noexcept {
+  const int code = create_private_file(path);
+  if (code != EEXIST || identity_of(path).error_number != ENOENT) {
+    return code;
+  }
+  const descriptor made(::open(path, O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR));
+  return made ? 0 : errno;
+}
+
 descriptor create_unique_file(std::string& path) noexcept {
+  assert_may_wait_for_files();
   return descriptor(::mkostemp(path.data(), O_CLOEXEC));
 }
 
 int create_unique_folder(std::string& path) noexcept {
+  assert_may_wait_for_files();
   return ::mkdtemp(path.data()) != nullptr ? 0 : errno;
 }
 
 int create_private_folder(const std::string& path) noexcept {
+  assert_may_wait_for_files();
   const int code = error_unless_zero(::mkdir(path.c_str(), S_IRWXU));
   return code == EEXIST ? 0 : code;
 }
 
 bool is_private_folder(const std::string& path) noexcept {
+  assert_may_wait_for_files();
   struct stat found = {};
   return ::lstat(path.c_str(), &found) == 0 && S_ISDIR(found.st_mode) &&
          found.st_uid == ::geteuid() && (found.st_mode & (S_IRWXG | S_IRWXO)) == 0;
 }
 
 std::optional<user_id> owner_of(const char* path) noexcept {
+  assert_may_wait_for_files();
   struct stat found = {};
   return ::stat(path, &found) == 0 ? std::optional<user_id>(found.st_uid) : std::nullopt;
 }
 
 std::optional<user_id> owner_of_name(const char* path) noexcept {
+  assert_may_wait_for_files();
   struct stat found = {};
   return ::lstat(path, &found) == 0 ? std::optional<user_id>(found.st_uid) : std::nullopt;
 }
 
 // Some file systems have only one of the two functions. musl has no wrapper for `renameat2`.
 int rename_to_unused(const std::string& from, const std::string& to) noexcept {
+  assert_may_wait_for_files();
 #if CASTY_OS_LINUX
   constexpr unsigned no_replace = 1;  // RENAME_NOREPLACE
   const int code = error_unless_zero(

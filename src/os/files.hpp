@@ -11,6 +11,29 @@
 
 namespace casty::os {
 
+/// While it exists, this thread serves the network or routes messages, so it must not wait for a
+/// file. Only builds with assertions check that.
+class file_ban {
+ public:
+#ifdef NDEBUG
+  file_ban() noexcept {}  // NOLINT(modernize-use-equals-default): then it would count as unused
+#else
+  file_ban() noexcept;
+  ~file_ban();
+#endif
+  file_ban(const file_ban&) = delete;
+  file_ban& operator=(const file_ban&) = delete;
+};
+/// Precedes each use of a file. The functions of this header call it themselves.
+#ifdef NDEBUG
+inline void assert_may_wait_for_files() noexcept {}
+#else
+void assert_may_wait_for_files() noexcept;
+#endif
+
+/// Only two errors of a lookup prove that a name does not exist. After any other, nobody can tell.
+[[nodiscard]] bool proves_absence(int error_number) noexcept;
+
 struct file_identity {
   std::uint64_t device = 0;
   std::uint64_t inode = 0;  // 0 if there is no file
@@ -32,6 +55,13 @@ struct file_stamp {
 };
 [[nodiscard]] file_stamp stamp_of(const std::string& path) noexcept;
 
+struct disk_space {
+  std::uint64_t capacity = 0;
+  std::uint64_t available = 0;
+};
+/// Of the file system with this path. Empty if it cannot be examined.
+[[nodiscard]] std::optional<disk_space> space_at(const std::string& path);
+
 [[nodiscard]] bool may_write(const std::string& path) noexcept;
 /// Reads the first page of a file from the disk itself, and not from the kernel's cache.
 [[nodiscard]] bool is_first_page_readable(const char* path) noexcept;
@@ -45,6 +75,8 @@ struct file_stamp {
 
 /// Creates an empty file that only this user can open, unless the name is taken.
 [[nodiscard]] int create_private_file(const char* path) noexcept;
+/// The same, but for a link to a missing file, it creates that file.
+[[nodiscard]] int create_private_target(const char* path) noexcept;
 /// Like `create_private_file`. It replaces the "XXXXXX" at the end of `path`, so that the name is
 /// new.
 [[nodiscard]] descriptor create_unique_file(std::string& path) noexcept;

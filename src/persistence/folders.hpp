@@ -1,5 +1,6 @@
 /// @file
-/// Makes the entries of folders durable. Without a sync, a loss of power may take a new name back.
+/// Looks up the entries of folders, and makes them durable. Without a sync, a loss of power may
+/// take a new name back.
 #pragma once
 
 #include <cerrno>
@@ -7,9 +8,21 @@
 #include <system_error>
 #include <vector>
 
+#include "casty/core/error.hpp"
 #include "os/files.hpp"
 
 namespace casty::detail {
+
+/// Follows links.
+///
+/// @throws  `casty::error` with unavailable if the lookup fails, so that nobody can tell.
+[[nodiscard]] inline bool path_exists(const std::filesystem::path& path) {
+  const int code = os::identity_of(path.c_str()).error_number;
+  if (code != 0 && !os::proves_absence(code)) {
+    throw error(errc::unavailable, path.string() + ": " + std::generic_category().message(code));
+  }
+  return code == 0;
+}
 
 /// Syncs the folder that contains this absolute path. Returns 0, or the error number.
 [[nodiscard]] inline int sync_folder_of(const std::filesystem::path& path) noexcept {

@@ -6,8 +6,6 @@
 #include "persistence/claim_lister.hpp"
 #include "persistence/fenced_snapshots.hpp"
 #include "persistence/grouped_journal.hpp"
-#include "persistence/postgres/connection.hpp"
-#include "persistence/postgres/libpq.hpp"
 #include "persistence/postgres/open_journal.hpp"
 #include "persistence/postgres/store.hpp"
 
@@ -38,28 +36,12 @@ journal postgres_journal(const std::string& conninfo, const postgres_options& op
   if (options.timeout <= duration()) {
     throw error(errc::bad_argument, "postgres_options.timeout must be positive");
   }
-  return journal(std::make_shared<server_journal>(options.group_max, conninfo, options, false));
+  return journal(std::make_shared<server_journal>(options.group_max, conninfo, options, nullptr));
 }
 
-journal postgres::open_storage(const std::string& conninfo) {
+journal postgres::open_storage(const std::string& conninfo, storage_opening& opening) {
   const postgres_options options;
-  return journal(std::make_shared<server_journal>(options.group_max, conninfo, options, true));
+  return journal(std::make_shared<server_journal>(options.group_max, conninfo, options, &opening));
 }
-
-// Any role sees the processes in these two views. A backup and a logical subscriber are no standby.
-bool postgres::has_only_asynchronous_standbys(const std::string& conninfo) try {
-  connection server(conninfo, duration::seconds(2));
-  return server
-      .ask(
-          "SELECT (current_setting('synchronous_standby_names') = '' OR "
-          "current_setting('synchronous_commit') IN ('off', 'local')) AND EXISTS (SELECT FROM "
-          "pg_stat_replication WHERE application_name <> 'pg_basebackup' AND pid NOT IN (SELECT "
-          "active_pid FROM pg_replication_slots WHERE slot_type = 'logical' AND active))")
-      .truth(0, 0);
-} catch (const error&) {
-  return false;
-}
-
-void postgres::require_libpq() { (void)libpq(); }
 
 }  // namespace casty

@@ -15,7 +15,8 @@ journal sqlite_journal(const std::string& path, const sqlite_options& options) {
     if (path.empty()) {
       throw error(errc::bad_argument, "the path of a journal is empty");
     }
-    opened = sqlite::open_journal(path, options, nullptr);
+    opened =
+        sqlite::open_journal(path, options, nullptr, {.reopen_delay = sqlite::usual_reopen_delay});
   });
   return opened.value();
 }

@@ -253,6 +253,14 @@ type_settings resolve(clustered_actor_system& node, std::string_view type,
   }
   type_settings settings =
       settings_of_form(type_form::hosted, config, common, limits_of(config, code));
+  const streams::stream_source* const file = detail::journal_access::streams_of(*common.journal);
+  config.refuse_if(
+      !settings.replication && file != nullptr && file->medium() != streams::store_medium::memory &&
+          detail::cluster_services_of(node).shards.can_host(code.role),
+      "replication.replicas",
+      "is 0, but a shard may move to a node that cannot read this file; remove it from "
+      "entity_options::replication and the configuration, because the default also "
+      "works on one node, or keep the events in PostgreSQL");
   settings.replay_version = replay_version_of(config, code);
   // An operator may expect a replay from a new text in the file.
   if (config.entry.replay_version && config.entry.replay_version != settings.replay_version) {

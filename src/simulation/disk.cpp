@@ -124,13 +124,12 @@ class disk_journal final : public event_journal, public streams::stream_source {
   journal kept_;
 };
 
-journal disk::open(std::string_view name, process_number process, file_owner owner) {
+journal disk::open(std::string_view name, process_number process) {
   if (find(name) == nullptr) {
     add(name, {});
   }
-  return journal(
-      std::make_shared<disk_journal>(handle{this, kept_.find(name)->second, process, process_,
-                                            std::make_shared<connection>(connection{owner})}));
+  return journal(std::make_shared<disk_journal>(
+      handle{this, kept_.find(name)->second, process, process_, std::make_shared<connection>()}));
 }
 
 const disk_file* disk::find(std::string_view name) const {
@@ -205,11 +204,6 @@ void disk::finish_first(process_number owner) {
 void disk::finish(const operation& first) {
   connection* const journal = first.through.get();
   if (journal != nullptr && journal->is_closed) {
-    if (journal->owner == file_owner::program) {
-      return first.fails({errc::unavailable,
-                          "input/output error in a sync; check the disk, and then open the file "
-                          "again, or restart the program"});
-    }
     if (refuses_writes()) {
       return first.fails({errc::unavailable, "input/output error"});
     }
@@ -226,7 +220,7 @@ void disk::finish(const operation& first) {
     first.happens(false);
   }
   if (journal != nullptr && first.writes) {
-    journal->is_closed = journal->owner == file_owner::node || state_ == disk_state::failing_syncs;
+    journal->is_closed = true;
   }
   first.fails({errc::unavailable, "input/output error"});
 }

@@ -26,10 +26,6 @@ struct disk_content {
   std::optional<consensus::stored_log> agreed_log = {};
 };
 
-/// As on a real disk, a node opens its storage again after an error, and a program must do that
-/// itself.
-enum class file_owner : std::uint8_t { program, node };
-
 /// @thread  The thread of the world.
 class disk {
  public:
@@ -38,7 +34,7 @@ class disk {
   disk& operator=(const disk&) = delete;
 
   /// Opens the journal with this name, for as long as the process lives.
-  [[nodiscard]] journal open(std::string_view name, process_number process, file_owner owner);
+  [[nodiscard]] journal open(std::string_view name, process_number process);
   /// Null if the disk has no journal with this name.
   [[nodiscard]] const disk_file* find(std::string_view name) const;
   void add(std::string_view name, disk_file file);
@@ -72,7 +68,6 @@ class disk {
 
   /// The state of a journal in one process.
   struct connection {
-    file_owner owner = file_owner::program;
     bool is_closed = false;  // by a failed write
   };
 

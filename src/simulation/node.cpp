@@ -116,7 +116,7 @@ clustered_actor_system& node::system() const {
 
 casty::journal node::journal(std::string_view name) const {
   (void)system();
-  return parts_->storage.open(name, parts_->process().runs.number(), file_owner::program);
+  return parts_->storage.open(name, parts_->process().runs.number());
 }
 
 casty::journal node::shared_journal(std::string_view name) const {
@@ -178,8 +178,7 @@ void node::start() {
           [this](casty::cluster::storage_engine engine, const std::string& place) {
             using enum casty::cluster::storage_engine;
             return engine == memory   ? in_memory_journal()
-                   : engine == sqlite ? parts_->storage.open(place, parts_->process().runs.number(),
-                                                             file_owner::node)
+                   : engine == sqlite ? parts_->storage.open(place, parts_->process().runs.number())
                                       : shared_journal(place);
           };
     }

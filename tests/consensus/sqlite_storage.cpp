@@ -111,9 +111,10 @@ TEST_CASE("consensus/sqlite_storage: a new log replaces the earlier one") {
 
 TEST_CASE("consensus/sqlite_storage: a file that is open is refused") {
   stored_file file;
-  const sqlite_storage storage(file.path(), file.thread);
+  sqlite_storage storage(file.path(), file.thread);
+  (void)storage.load();
   try {
-    const sqlite_storage second(file.path(), file.thread);
+    (void)sqlite_storage(file.path(), file.thread).load();
     FAIL("it was opened twice");
   } catch (const casty::error& refused) {
     CHECK(refused.code() == casty::errc::unavailable);
@@ -135,9 +136,10 @@ TEST_CASE("consensus/sqlite_storage: a damaged log is discarded as a whole") {
     damaged[at] = static_cast<char>(damaged[at] ^ 0x15);
     file.folder.put(file.path(), damaged);
 
-    sqlite_storage storage(file.path(), file.thread);
+    bool is_reported = false;
+    sqlite_storage storage(file.path(), file.thread, [&](std::string_view) { is_reported = true; });
     const std::optional<stored_log> log = storage.load();
-    CHECK(log.has_value() == storage.damage().empty());
+    CHECK(log.has_value() != is_reported);
     if (log) {  // the byte is unused
       CHECK(log->state.vote == term_and_vote{3, 9});
       CHECK(log->state.entries.size() == 2);
@@ -173,9 +175,10 @@ TEST_CASE("consensus/sqlite_storage: no entry disappears with a damaged write-ah
     file.folder.put(copy, database);
     file.folder.put(copy + "-wal", damaged);
 
-    sqlite_storage restarted(copy, file.thread);
+    bool is_reported = false;
+    sqlite_storage restarted(copy, file.thread, [&](std::string_view) { is_reported = true; });
     const std::optional<stored_log> read = restarted.load();
-    CHECK(read.has_value() == restarted.damage().empty());
+    CHECK(read.has_value() != is_reported);
     if (read) {  // the last transaction may look like an interrupted one
       CHECK(read->state.entries.size() >= (at == 0 ? 19 : 18));
     } else {
@@ -207,7 +210,8 @@ TEST_CASE("consensus/sqlite_storage: a write can be repeated after any error of 
       const casty::errc code = cause == EIO ? casty::errc::unavailable : casty::errc::full;
       CHECK(failure_of(storage, written) == code);
       CHECK(failure_of(storage, written) != casty::errc{});
-      CHECK_THROWS_WITH(sqlite_storage(file.path(), file.thread), doctest::Contains("locked"));
+      CHECK_THROWS_WITH((void)sqlite_storage(file.path(), file.thread).load(),
+                        doctest::Contains("locked"));
       support::failing_writes::end();
 
       CHECK(store(storage, written));
@@ -246,12 +250,78 @@ TEST_CASE("consensus/sqlite_storage: after its file was deleted, the log is lost
   CHECK(failure_of(storage, {.entries = {command(4, 4)}}) == casty::errc::corrupt);
 }
 
+TEST_CASE("consensus/sqlite_storage: a lookup that fails does not lose the log") {
+  namespace fs = std::filesystem;
+  stored_file file;
+  const std::string folder = file.folder.file("volume");
+  sqlite_storage storage(folder + "/log.sqlite", file.thread);
+  (void)storage.create({7, 9}, {.index = 1});
+
+  fs::rename(folder, file.folder.file("aside"));
+  fs::create_symlink("volume", folder);  // a loop, because root has the right to each folder
+  for (int attempt = 0; attempt < 3; ++attempt) {
+    CHECK(failure_of(storage, {.entries = {command(2, 1)}}) == casty::errc::unavailable);
+  }
+  fs::remove(folder);
+  fs::rename(file.folder.file("aside"), folder);
+
+  CHECK(store(storage, {.entries = {command(2, 1)}}));
+}
+
+TEST_CASE("consensus/sqlite_storage: the first write repeats a creation that has failed") {
+  const support::failing_writes writes;
+  for (const int cause : {ENOSPC, EIO}) {
+    stored_file file;
+    file.create();
+    {
+      sqlite_storage storage(file.path(), file.thread);
+      support::failing_writes::begin(cause);
+      (void)storage.create({8, 10}, {});
+      storage.keep_note("debts");
+      CHECK_FALSE(store(storage, {.entries = {command(1, 1)}}));
+      support::failing_writes::end();
+
+      CHECK(store(storage, {.entries = {command(1, 1)}}));
+    }
+    const stored_log log = sqlite_storage(file.path(), file.thread).load().value();
+    CHECK(log.identity == log_identity{8, 10});
+    CHECK(log.state.entries.size() == 1);
+    CHECK(log.note == "debts");
+  }
+}
+
+TEST_CASE("consensus/sqlite_storage: only the disk's thread opens and creates a later log") {
+  struct held_thread final : disk_thread {
+    void run(std::function<void()> work, std::function<void()> done) override {
+      steps.push_back(std::move(work));
+      steps.push_back(std::move(done));
+    }
+    std::vector<std::function<void()>> steps;
+  } thread;
+  const stored_file file;
+  sqlite_storage storage(file.path(), thread);
+  bool is_open = false;
+
+  storage.open(true,
+               [&](const std::optional<stored_log>& stored, const std::exception_ptr& failure) {
+                 is_open = !stored && failure == nullptr;
+               });
+  (void)storage.create({8, 10}, {});
+  CHECK_FALSE(std::filesystem::exists(file.path()));
+
+  for (const std::function<void()>& each : std::exchange(thread.steps, {})) {
+    each();
+  }
+  CHECK(is_open);
+  CHECK(std::filesystem::exists(file.path()));
+}
+
 TEST_CASE("consensus/sqlite_storage: a discarded log is reported once, with its damage") {
   stored_file file;
   file.create();
   std::string damage;
   SUBCASE("an intact log") {}
-  SUBCASE("found by the constructor") {
+  SUBCASE("found by the opening") {
     file.folder.put(file.path(), std::string(4096, 'x'));
     damage = "not a database";
   }

@@ -112,6 +112,22 @@ TEST_CASE("sharding/hosting: the code overrides the configuration, and that the 
   }
 }
 
+TEST_CASE("sharding/hosting: host refuses a file without replicas, where no entity could start") {
+  for (const bool is_configured : {false, true}) {
+    till_cluster t;
+    t.options.node.storage = "sqlite:events";
+    if (is_configured) {
+      t.options.node.config = casty::parse_config("defaults.replication.replicas = 0");
+      t.hosted.replication = {};
+    } else {
+      t.hosted.replication = {.replicas = 0};
+    }
+
+    CHECK_THROWS_WITH(t.run([](cluster& /*c*/) {}),
+                      doctest::Contains("replication.replicas of 'tills' is 0"));
+  }
+}
+
 TEST_CASE("sharding/hosting: a node warns if only [defaults] turns off the replicas of a type") {
   const auto warnings = [](const std::string& storage, const std::string& file,
                            const casty::replication_options& code) {
@@ -124,7 +140,6 @@ TEST_CASE("sharding/hosting: a node warns if only [defaults] turns off the repli
   };
   const std::string copied = "defaults.replication.replicas = 0\n";
 
-  CHECK(warnings("sqlite:events", copied, {}) == 3);
   CHECK(warnings("memory", copied, {}) == 3);
   CHECK(warnings("postgresql://simulated", copied, {}) == 0);
   CHECK(warnings("memory", copied, {.replicas = 0}) == 0);

@@ -87,6 +87,7 @@ TEST_CASE("simulation/disk: a cluster serves within 15 s after its disks have fa
   for (std::uint64_t seed = 1; seed <= 12; ++seed) {
     CAPTURE(seed);
     service s;
+    s.has_own_journal = seed % 4 < 2;
     s.run(seed, [&](cluster& c) {
       service::set_disks(c, seed % 2 == 0 ? disk_state::failing : disk_state::failing_syncs);
       service::write_during(c, static_cast<std::int64_t>(seed) * 2s);
@@ -132,33 +133,6 @@ TEST_CASE("simulation/disk: a node starts on a bad disk, names it, and joins lat
       service::add_to_all(c, 2);
     });
   }
-}
-
-TEST_CASE("simulation/disk: after a failed sync, the program's own journal needs a restart") {
-  service s;
-  s.has_own_journal = true;
-  s.run(1, [&](cluster& c) {
-    service::set_disks(c, disk_state::failing_syncs);
-    service::write_during(c, 12s);
-    service::set_disks(c, disk_state::good);
-    c.run_for(60s);
-
-    const std::string findings = support::admin_request(c, 0, "findings");
-    CHECK(findings.c_str() == Contains("restart the program"));
-    CHECK(findings.c_str() == Contains("its data may be intact"));
-    CHECK(findings.c_str() == Contains(("the store on " + c[0].address()).c_str()));
-    CHECK(findings.c_str() == Contains(("the store on " + c[1].address()).c_str()));
-    for (const char* const advice : {"recover", "forget", "has started them"}) {
-      CHECK(findings.c_str() != Contains(advice));
-    }
-
-    for (unsigned each = 0; each < 3; ++each) {
-      c[each].kill();
-      c[each].start();
-    }
-    service::add_to_all(c, 2);
-  });
-  CHECK_FALSE(s.log.has_in_field("casty cluster forget"));
 }
 
 }  // namespace simulated_disk_test

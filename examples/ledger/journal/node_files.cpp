@@ -72,8 +72,13 @@ void wait_until_unlocked(const std::string& file, signals& stopped) {
 }  // namespace
 
 unsigned nodes_in(const std::string& folder) {
-  std::error_code no_folder;
-  for (const fs::directory_entry& each : fs::directory_iterator(folder, no_folder)) {
+  std::error_code failed;
+  const fs::directory_iterator files(folder, failed);
+  if (failed && failed != std::errc::no_such_file_or_directory &&
+      failed != std::errc::not_a_directory) {
+    throw file_error(folder + ": " + failed.message());
+  }
+  for (const fs::directory_entry& each : files) {
     const unsigned nodes = nodes_in_name(each.path().filename().string());
     if (nodes != 0 && each.file_size() != 0) {
       return nodes;

@@ -21,7 +21,11 @@ namespace fs = std::filesystem;
 
 bool is_there(const std::string& path) {
   std::error_code failed;
-  return fs::exists(fs::status(path, failed));
+  const bool exists = fs::exists(path, failed);
+  if (failed) {
+    throw file_error(path + ": " + failed.message());
+  }
+  return exists;
 }
 
 // False also if the file cannot be read. casty reports the reason when it opens the file.

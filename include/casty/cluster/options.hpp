@@ -106,9 +106,9 @@ struct cluster_options {
   /// Lets each `cluster_client` call `entity_ref::erase` for any entity. Set it on all nodes.
   bool clients_may_erase = false;
 
-  /// The place of the events of hosted types: "sqlite:PATH" for a file on each node, a URI that
-  /// begins with "postgresql://", or "memory". A simulation opens a journal of that kind on its
-  /// own disks, or in its own database.
+  /// The place of the events of hosted types: "sqlite:PATH" for a file on each node, any
+  /// connection string of libpq, such as "postgresql://HOST/DATABASE", or "memory". A simulation
+  /// opens a journal of that kind on its own disks, or in its own database.
   std::string storage = {};
 
   /// Set by `cluster_options_of`. A node refuses other options if their `config` has a section

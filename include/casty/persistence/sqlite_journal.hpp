@@ -24,7 +24,7 @@ struct sqlite_options {
 ///
 /// After the file or its log (`path`-wal) was deleted, moved or replaced, all operations fail with
 /// unavailable, and the error names the path. So the journal never acknowledges events that would
-/// be lost.
+/// be lost. After that, or after an error of the disk, it tries to open the file again each second.
 ///
 /// The file also keeps this node's copies of replicated entities, in separate tables. The functions
 /// of the journal itself, such as `read` and `entities`, do not see these entities. So a projection

@@ -14,13 +14,11 @@ namespace casty::simulation {
 
 enum class disk_state : std::uint8_t {
   good,
-  slow,        ///< operations take a hundred times as long
-  failing,     ///< writes fail, but the data may be on the disk
-  full,        ///< writes fail, and the data is not on the disk
-  unreadable,  ///< reads of journals fail
-  /// Like `failing`, but a journal that the program has opened itself stays closed after its first
-  /// failed write, until the process restarts.
-  failing_syncs,
+  slow,           ///< operations take a hundred times as long
+  failing,        ///< writes fail, but the data may be on the disk
+  full,           ///< writes fail, and the data is not on the disk
+  unreadable,     ///< reads of journals fail
+  failing_syncs,  ///< syncs fail, which a journal treats like failed writes
 };
 
 /// The parts of a disk that `node::restore_disk` replaces.

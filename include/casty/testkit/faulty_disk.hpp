@@ -24,7 +24,8 @@ class faulty_disk {
   faulty_disk& operator=(const faulty_disk&) = delete;
   ~faulty_disk();
 
-  /// Opens the journal on this disk.
+  /// Opens the journal on this disk. Unlike on a real disk, it stays closed after a failed sync, so
+  /// that a test can `repair` the disk first.
   /// @throws  Like `sqlite_journal`.
   [[nodiscard]] journal open();
 

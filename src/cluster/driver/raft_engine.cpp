@@ -55,14 +55,14 @@ consensus::raft_timing raft_timing_of(const cluster_timing& timing) {
 void raft_engine::open(const node_description& /*self*/, const formation_settings& first) {
   own_timing_ = first.timing;
   if (log_id_ != 0) {
-    storage_.reset();  // it would keep the next one from opening the file
-    stored_.reset();
-    keep_opening();
+    open_anew();
     return;
   }
+  // The event loop does not run yet, and a storage that cannot be used ends the start of the node.
   keeps_log_ = true;
   try {
-    open_storage();
+    storage_ = host_.open_storage();
+    take_storage(storage_->load());
   } catch (const consensus::disk_outage& failure) {
     await_disk(failure);
     return;
@@ -72,37 +72,60 @@ void raft_engine::open(const node_description& /*self*/, const formation_setting
 
 // The log of the last incarnation is useless: this node was removed, or nobody continues it. After
 // a take-over, another log continues it. Only `keep_log` keeps it.
-void raft_engine::open_storage() {
-  if (storage_ == nullptr) {
-    storage_ = host_.open_storage();
+void raft_engine::keep_opening() {
+  is_opening_ = true;
+  try {
+    if (storage_ == nullptr) {
+      storage_ = host_.open_storage();
+    }
+  } catch (const error&) {
+    opening_ended({}, std::current_exception());
+    return;
   }
-  if (succession_) {
-    stored_ = storage_->create({succession_->cluster_id, log_id_}, succession_->state);
-  } else if (keeps_log_) {
-    stored_ = storage_->load();
+  storage_->open(keeps_log_ && !succession_, [this](std::optional<consensus::stored_log> stored,
+                                                    const std::exception_ptr& failure) {
+    opening_ended(std::move(stored), failure);
+  });
+}
+
+void raft_engine::opening_ended(std::optional<consensus::stored_log> stored,
+                                const std::exception_ptr& failure) {
+  if (!std::exchange(is_opening_, false)) {
+    return;
   }
+  try {
+    if (failure != nullptr) {
+      std::rethrow_exception(failure);
+    }
+    take_storage(std::move(stored));
+  } catch (const consensus::disk_outage& outage) {
+    await_disk(outage);
+    return;
+  } catch (const error& refusal) {
+    if (opening_failure_) {  // the disk has hidden a reason for which the start would have failed
+      opening_failure_ = refusal;
+      host_.disk_changed();
+    }
+    timer_ = host_.after(opening_failure_ ? disk_retry_interval : storage_retry_interval,
+                         [this] { open_anew(); });
+    return;
+  }
+  begin();
+}
+
+void raft_engine::open_anew() {
+  storage_.reset();  // it would keep the next one from opening the file
+  stored_.reset();
+  keep_opening();
+}
+
+void raft_engine::take_storage(std::optional<consensus::stored_log> stored) {
+  stored_ = succession_ ? storage_->create({succession_->cluster_id, log_id_}, succession_->state)
+                        : std::move(stored);
   keeps_log_ = false;
   if (std::exchange(opening_failure_, std::nullopt)) {
     host_.disk_changed();
   }
-}
-
-void raft_engine::keep_opening() {
-  try {
-    open_storage();
-  } catch (const consensus::disk_outage& failure) {
-    await_disk(failure);
-    return;
-  } catch (const error& failure) {
-    storage_.reset();
-    if (opening_failure_) {  // the disk has hidden a reason for which the start would have failed
-      await_disk(failure);
-    } else {
-      timer_ = host_.after(storage_retry_interval, [this] { keep_opening(); });
-    }
-    return;
-  }
-  begin();
 }
 
 void raft_engine::await_disk(const error& failure) {
@@ -174,6 +197,7 @@ void raft_engine::start_log(const consensus::stored_log& stored, bool is_candida
 
 void raft_engine::stop() {
   is_stopped_ = true;
+  is_opening_ = false;
   alone_timer_.reset();
   timer_.reset();
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <exception>
 #include <map>
 #include <memory>
 #include <optional>
@@ -67,8 +68,11 @@ class raft_engine final : public log_engine, private consensus::raft_host {
   void send(consensus::log_id to, consensus::message_lane lane, byte_view message) override;
 
   void keep(const log_note& note);
-  void open_storage();
+  void open_anew();
   void keep_opening();
+  void opening_ended(std::optional<consensus::stored_log> stored,
+                     const std::exception_ptr& failure);
+  void take_storage(std::optional<consensus::stored_log> stored);
   void await_disk(const error& failure);
   void begin();
   void start_log(const consensus::stored_log& stored, bool is_candidate);
@@ -86,6 +90,7 @@ class raft_engine final : public log_engine, private consensus::raft_host {
   std::optional<consensus::stored_log> stored_;  // until `resume`
   consensus::log_id log_id_ = 0;                 // 0 before the first incarnation
   std::optional<error> opening_failure_;         // of the disk
+  bool is_opening_ = false;                      // the storage has not replied yet
   bool is_stopped_ = false;
   log_note note_;
   std::unique_ptr<net::operation> alone_timer_;

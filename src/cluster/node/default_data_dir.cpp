@@ -34,14 +34,12 @@ node_addresses addresses_of(const cluster_options& options) {
 std::string choose_folder(const cluster_options& options, const node_addresses& own) {
   const std::string file = sqlite_path_of(options.storage);
   std::string folder = default_data_dir_of(file);
-  std::error_code failed;
-  if (options.port != 0 && !std::filesystem::exists(folder, failed)) {
+  if (options.port != 0 && !detail::path_exists(folder)) {
     if (std::string former = find_data_dir_beside(file, own.listening); !former.empty()) {
       return former;
     }
   }
-  const std::filesystem::path parent = std::filesystem::absolute(file, failed).parent_path();
-  if (!std::filesystem::exists(parent, failed)) {
+  if (!detail::path_exists(std::filesystem::path(resolved_path(file)).parent_path())) {
     return {};
   }
   return folder;
@@ -60,15 +58,21 @@ bool has_other_address(const cluster_options& options, const node_addresses& rec
          recorded.listening != own.listening;
 }
 
+// A node must start on a full disk. Without the record, a later start only lacks a check.
+void try_recording(const std::string& folder, const node_addresses& own, const logger& log) try {
+  record_addresses(folder, own);
+} catch (const error& failed) {
+  log.warning("the address of this node is not recorded", {{"reason", failed.what()}});
+}
+
 // The lock protects the log of a running node whose `storage` this one has been given by mistake.
 // Returns false if there is no log.
 bool delete_agreed_log(const std::string& folder) {
   const std::string file = agreed_log_file_of(folder);
-  std::error_code failed;
-  if (!std::filesystem::exists(file, failed)) {
-    require_data_dir(folder, failed);
+  if (!detail::path_exists(file)) {
     return false;
   }
+  std::error_code failed;
   const sqlite::file_lock lock(file.c_str(), file);
   for (const char* const suffix : {"-wal", "-shm", "-journal", ""}) {
     std::filesystem::remove(file + suffix, failed);
@@ -97,7 +101,7 @@ std::string prepare_default_data_dir(const cluster_options& options, const logge
              {{"address", own.advertised}, {"data_dir", folder}});
   }
   if (recorded != own) {
-    record_addresses(folder, own);
+    try_recording(folder, own, log);
   }
   return folder;
 }
@@ -115,10 +119,10 @@ void check_owner_of_data_dir(const cluster_options& options) {
 }
 
 // A port that the system selects does not identify a node.
-void record_owner_of_data_dir(const cluster_options& options) {
+void record_owner_of_data_dir(const cluster_options& options, const logger& log) {
   const node_addresses own = addresses_of(options);
   if (options.port != 0 && recorded_addresses(options.data_dir) != own) {
-    record_addresses(options.data_dir, own);
+    try_recording(options.data_dir, own, log);
   }
 }
 

@@ -25,6 +25,6 @@ namespace casty::cluster {
 /// @throws  `casty::error` with bad_argument.
 void check_owner_of_data_dir(const cluster_options& options);
 /// Call it when the node has created that folder.
-void record_owner_of_data_dir(const cluster_options& options);
+void record_owner_of_data_dir(const cluster_options& options, const logger& log);
 
 }  // namespace casty::cluster

@@ -14,10 +14,11 @@
 
 #include "cluster/node/store_options.hpp"
 #include "config/secret_file.hpp"
+#include "core/hex_text.hpp"
 #include "core/reject_if.hpp"
 #include "os/files.hpp"
 #include "os/process.hpp"
-#include "wire/json_scalars.hpp"
+#include "persistence/folders.hpp"
 
 namespace casty::cluster {
 
@@ -32,7 +33,7 @@ std::string random_secret() {
   if (RAND_bytes(reinterpret_cast<unsigned char*>(numbers.data()), sizeof(numbers)) != 1) {
     throw error(errc::unavailable, "OpenSSL cannot generate random numbers");
   }
-  return wire::hex_of_number(numbers[0]) + wire::hex_of_number(numbers[1]);
+  return detail::hex_of_number(numbers[0]) + detail::hex_of_number(numbers[1]);
 }
 
 // Processes that start together must all read the same secret, so the file appears complete, and
@@ -53,7 +54,8 @@ bool create_secret_file(const std::string& path) {
 // After `sudo`, HOME may name the home of another user, who could not open a folder of root there.
 std::optional<std::string> secret_in_home() {
   const char* const home = std::getenv("HOME");  // NOLINT(concurrency-mt-unsafe): only read
-  if (home == nullptr || *home != '/' || os::owner_of(home) != os::this_user()) {
+  if (home == nullptr || *home != '/' || os::identity_of(home).error_number == EACCES ||
+      !detail::path_exists(home) || os::owner_of(home) != os::this_user()) {
     return std::nullopt;
   }
   const std::string folder = std::string(home) + "/.casty";
@@ -64,7 +66,7 @@ std::optional<std::string> secret_in_home() {
             "'" + folder + "' has the default secret, so it must be a folder that only its user " +
                 "can open; run chmod 700 on it, or set secret");
   const std::string path = folder + "/secret";
-  if (!os::owner_of(path.c_str()) && !create_secret_file(path)) {
+  if (!detail::path_exists(path) && !create_secret_file(path)) {
     return std::nullopt;
   }
   return detail::read_secret_file("the default secret", path);

@@ -11,7 +11,6 @@
 #include "consensus/sqlite_storage.hpp"
 #include "core/error_detail.hpp"
 #include "net/transport/blocking_thread.hpp"
-#include "persistence/folders.hpp"
 #include "runtime/system/engine.hpp"
 
 namespace casty::cluster {
@@ -43,7 +42,7 @@ duration finishing_time_of(actor_system& system) noexcept {
 class node_membership::log_thread final : public consensus::disk_thread {
  public:
   explicit log_thread(node_membership& owner)
-      : owner_(owner), thread_(owner.transport_, log_close_timeout) {}
+      : owner_(owner), thread_(owner.transport_, "casty-agreedlog", log_close_timeout) {}
 
   void run(std::function<void()> work, std::function<void()> done) override {
     thread_.run(std::move(work), [this, done = std::move(done)] {
@@ -137,6 +136,7 @@ bool node_membership::start() {
   }
   node_.set_receiver(*this);
   driver_.set_founders(seeds_.founders());
+  note_membership(false);
   driver_.start();
   if (transfers_.awaits_import) {
     services_.write_record(awaits_import_key, "1");
@@ -156,9 +156,6 @@ std::unique_ptr<consensus::raft_storage> node_membership::open_storage() {
   }
   if (volume_ != nullptr) {
     return volume_->open([this] { log_written(); });
-  }
-  if (const std::error_code failed = detail::create_durable_folder(data_dir_)) {
-    throw error(errc::unavailable, "data_dir '" + data_dir_ + "': " + failed.message());
   }
   if (log_thread_ == nullptr) {
     log_thread_ = std::make_unique<log_thread>(*this);
@@ -259,7 +256,7 @@ void node_membership::run_maintenance() {
   if (const std::string failure = driver_.store_failure(); !failure.empty()) {
     store_changed(failure);
   }
-  named_services_.hosting.findings->check_disk(system_.log());
+  check_disk();
   is_too_large_logged_ = false;
   std::erase_if(sent_at_, [&](const auto& each) {
     const bool is_unused = now - each.second > unused_max;
@@ -269,6 +266,15 @@ void node_membership::run_maintenance() {
     return is_unused;
   });
   maintenance_timer_ = transport_.after(maintenance_interval, [this] { run_maintenance(); });
+}
+
+void node_membership::check_disk() {
+  storage_findings& findings = *named_services_.hosting.findings;
+  if (std::string file = findings.file(); !file.empty()) {
+    const auto space = std::make_shared<std::optional<os::disk_space>>();
+    disk_checks_.begin([space, file = std::move(file)] { *space = os::space_at(file); },
+                       [this, &findings, space] { findings.note_space(*space, system_.log()); });
+  }
 }
 
 void node_membership::send(const std::string& address, consensus::message_lane lane,
@@ -295,8 +301,19 @@ void node_membership::state_changed() {
     check_single_seed(*state);
   }
   events_.set_members(state);
+  note_membership(driver_.core() != nullptr && driver_.core()->self() != 0);
   admin_.state_changed(now());
   services_.state_changed();
+}
+
+// A node that founds its cluster alone is a member within moments, so requests may wait for that.
+void node_membership::note_membership(bool is_member) {
+  const auto is_alone = [this] {
+    const auto is_own = [this](const std::string& each) { return each == address_; };
+    return !driver_.has_store() && seeds_.names().empty() &&
+           std::ranges::all_of(seeds_.founders().addresses, is_own);
+  };
+  detail::services_of(system_)->measures.awaits_cluster = !is_member && !is_alone();
 }
 
 void node_membership::check_single_seed(const cluster_state& state) {
@@ -404,6 +421,7 @@ void node_membership::refs_ended(const std::string& address) {
 void node_membership::ended(const ending& reason) {
   const bool was_member = events_.has_members();
   events_.set_members(nullptr);
+  note_membership(false);
   services_.member_ended({.has_given_up = reason.reason == end_reason::gave_up,
                           .is_terminating = is_terminating_,
                           .was_split = reason.reason == end_reason::split});

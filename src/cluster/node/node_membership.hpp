@@ -28,6 +28,7 @@
 #include "cluster/services/shared_services.hpp"
 #include "cluster/services/storage_orders.hpp"
 #include "consensus/log_volume.hpp"
+#include "net/transport/file_checks.hpp"
 #include "remote/node.hpp"
 
 namespace casty::cluster {
@@ -126,6 +127,8 @@ class node_membership final : private membership_host, private remote::cluster_m
   void keep_split_log();
   void founder_met(const std::string& advertised);
   void run_maintenance();
+  void check_disk();
+  void note_membership(bool is_member);
   void look_up_seeds(std::size_t done);
 
   actor_system& system_;
@@ -146,6 +149,7 @@ class node_membership final : private membership_host, private remote::cluster_m
   std::unique_ptr<net::operation> seed_lookup_;
 
   std::unique_ptr<log_thread> log_thread_;
+  net::file_checks disk_checks_{transport_};
   attached_services services_;
   member_events events_;
   cluster_clock clock_;

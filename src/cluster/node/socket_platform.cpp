@@ -9,6 +9,7 @@
 
 #include "cluster/node/credential_report.hpp"
 #include "cluster/node/store_options.hpp"
+#include "cluster/services/node_hosting.hpp"
 #include "cluster/services/storage_place.hpp"
 #include "consensus/threaded_store.hpp"
 #include "net/transport/host_and_port.hpp"
@@ -36,7 +37,7 @@ std::string bind(net::tcp_transport& network, const cluster_options& options) {
 
 std::unique_ptr<net::tls_transport> tls_over(net::tcp_transport& below, const logger& log,
                                              const cluster_options& options, bool listens,
-                                             credential_report& report) {
+                                             credential_report& report, net::file_checks& checks) {
   if (!options.tls) {
     return nullptr;
   }
@@ -55,7 +56,11 @@ std::unique_ptr<net::tls_transport> tls_over(net::tcp_transport& below, const lo
           },
       .warn = [log](std::string_view event) { log.warning("certificates", {{"event", event}}); },
       .checked = [&report](const net::certificate_status& status) { report.update(status); },
-      .reloaded = [log] { log.info("the changed TLS files are in use"); }};
+      .reloaded = [log] { log.info("the changed TLS files are in use"); },
+      .run_aside =
+          [&checks](std::function<void()> look, std::function<void()> done) {
+            checks.begin(std::move(look), std::move(done));
+          }};
   return std::make_unique<net::tls_transport>(below, files, hooks);
 }
 
@@ -85,11 +90,11 @@ socket_platform::socket_platform(const logger& log, const cluster_options& optio
       listens_at_(listens ? bind(tcp_, options) : std::string()),
       poll_pause_max_(poll_pause_max(options.required_quorum)),
       credentials_(std::make_shared<credential_report>(options)),
-      tls_(tls_over(tcp_, log, options, listens, *credentials_)) {
+      tls_(tls_over(tcp_, log, options, listens, *credentials_, tls_checks_)) {
 #ifdef CASTY_HAS_POSTGRES
   // The storage is opened only after the wait for `required_quorum`.
-  if (options.storage.starts_with("postgres")) {
-    postgres::require_libpq();
+  if (!options.storage.empty() && kind_of_storage(options.storage) == storage_engine::postgres) {
+    (void)postgres::name_of_database(options.storage);
   }
 #endif
   if (std::unique_ptr<consensus::store_client> client = connect_to_store(options)) {

@@ -10,6 +10,7 @@
 
 #include "casty/cluster/system.hpp"
 #include "consensus/log_store.hpp"
+#include "net/transport/file_checks.hpp"
 #include "net/transport/name_resolver.hpp"
 #include "net/transport/network_thread.hpp"
 #include "net/transport/tcp.hpp"
@@ -54,6 +55,7 @@ class socket_platform final : public remote::node_platform {
   std::string listens_at_;
   duration poll_pause_max_;
   std::shared_ptr<credential_report> credentials_;
+  net::file_checks tls_checks_{tcp_};
   std::unique_ptr<net::tls_transport> tls_;
   std::unique_ptr<consensus::log_store> store_;
   std::optional<net::network_thread> running_;

@@ -349,7 +349,7 @@ clustered_actor_system::clustered_actor_system(const cluster_options& options)
   settled.data_dir = cluster::resolved_path(settled.data_dir);
   parts_ = std::make_unique<parts>(*this, settled, std::move(network));
   if (!options.data_dir.empty()) {
-    cluster::record_owner_of_data_dir(options);
+    cluster::record_owner_of_data_dir(options, log());
   }
   parts::check_seed_names(*this, options);
   if (options.required_quorum != 0) {

@@ -82,9 +82,6 @@ class node_hosting {
   detail::locked<std::map<std::string, std::weak_ptr<const detail::entity_kind>>> kinds;
 
  private:
-  [[nodiscard]] journal open_checked(storage_engine engine, const std::string& place,
-                                     const logger& log, bool starts_empty) const;
-
   std::string data_dir_;
   std::string config_file_;
   std::string start_folder_;  // relative paths begin there

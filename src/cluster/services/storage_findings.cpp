@@ -1,55 +1,47 @@
 #include "cluster/services/storage_findings.hpp"
 
 #include <algorithm>
-#include <filesystem>
-#include <system_error>
-#include <utility>
-
-#include "cluster/services/node_hosting.hpp"
-#ifdef CASTY_HAS_POSTGRES
-#include "persistence/postgres/open_journal.hpp"
-#endif
 
 namespace casty::cluster {
 
 namespace {
 
 // A disk is nearly full below both limits.
-constexpr std::uintmax_t low_space_percent = 5;
-constexpr std::uintmax_t low_space_bytes = std::uintmax_t{5} << 30U;
+constexpr std::uint64_t low_space_percent = 5;
+constexpr std::uint64_t low_space_bytes = std::uint64_t{5} << 30U;
 
 }  // namespace
 
-void storage_findings::watch(storage_engine engine, const std::string& place, const logger& log) {
-  bool is_asynchronous = false;
-#ifdef CASTY_HAS_POSTGRES
-  is_asynchronous =
-      engine == storage_engine::postgres && postgres::has_only_asynchronous_standbys(place);
-#endif
-  if (is_asynchronous) {
-    log.warning(
-        "the database has a standby, but commits do not wait for one, so a failover loses "
-        "acknowledged events; set synchronous_standby_names, and synchronous_commit = on");
-  }
+void storage_findings::watch_file(const std::string& file, const logger& log) {
   {
     const std::lock_guard lock(mutex_);
-    std::error_code failed;
-    file_ =
-        engine == storage_engine::sqlite ? std::filesystem::absolute(place, failed).string() : "";
-    has_asynchronous_standby_ = is_asynchronous;
+    file_ = file;
   }
-  check_disk(log);
+  note_space(os::space_at(file), log);
 }
 
-void storage_findings::check_disk(const logger& log) {
+void storage_findings::note_asynchronous_standby(const logger& log) {
+  log.warning(
+      "the database has a standby, but commits do not wait for one, so a failover loses "
+      "acknowledged events; set synchronous_standby_names, and synchronous_commit = on");
+  const std::lock_guard lock(mutex_);
+  has_asynchronous_standby_ = true;
+}
+
+std::string storage_findings::file() const {
+  const std::lock_guard lock(mutex_);
+  return file_;
+}
+
+void storage_findings::note_space(const std::optional<os::disk_space>& space, const logger& log) {
+  if (!space) {
+    return;
+  }
+  const bool is_low =
+      space->available < std::min(low_space_bytes, space->capacity / 100 * low_space_percent);
+  const std::uint64_t free_mib = space->available >> 20U;
   std::unique_lock lock(mutex_);
   const std::string file = file_;
-  std::error_code failed;
-  const auto space =
-      file.empty() ? std::filesystem::space_info{} : std::filesystem::space(file, failed);
-  const bool is_low = !failed && space.available < std::min(low_space_bytes, space.capacity / 100 *
-                                                                                 low_space_percent);
-  const std::uint64_t free_mib = space.available >> 20U;
   const bool was_low = !low_space_.empty();
   low_space_ = is_low ? "The disk of " + file + " has only " + std::to_string(free_mib) +
                             " MiB left. Enlarge it, or let entities delete old events."

@@ -4,11 +4,13 @@
 
 #include <cstdint>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "casty/runtime/log.hpp"
 #include "observe/node_source.hpp"
+#include "os/files.hpp"
 
 namespace casty::cluster {
 
@@ -19,16 +21,20 @@ enum class storage_engine : std::uint8_t;
 /// @thread  Any.
 class storage_findings final : public observe::finding_source {
  public:
-  /// The node has opened its storage. For a database, this blocks for one query.
-  void watch(storage_engine engine, const std::string& place, const logger& log);
-  /// Call it regularly.
-  void check_disk(const logger& log);
+  /// The node has opened this file. The call measures its disk, and so may block.
+  void watch_file(const std::string& file, const logger& log);
+  void note_asynchronous_standby(const logger& log);
+
+  /// Empty unless the storage is an open file. Measure its disk regularly.
+  [[nodiscard]] std::string file() const;
+  /// A failed measurement changes nothing.
+  void note_space(const std::optional<os::disk_space>& space, const logger& log);
 
   void add_findings(std::vector<observe::finding>& to) override;
   void add_metrics(detail::metric_list& /*to*/) override {}
 
  private:
-  std::mutex mutex_;
+  mutable std::mutex mutex_;
   std::string file_;
   std::string low_space_;  // the text of the finding
   bool has_asynchronous_standby_ = false;

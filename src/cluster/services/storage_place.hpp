@@ -2,8 +2,8 @@
 /// Checks of the option `storage` against the files of this machine.
 #pragma once
 
+#include <cstdint>
 #include <string>
-#include <string_view>
 
 namespace casty::cluster {
 
@@ -18,13 +18,18 @@ namespace casty::cluster {
 /// @throws  `casty::error` with unavailable.
 void check_folder_of_storage(const std::string& path);
 
-/// Returns a URI of PostgreSQL without its user and parameters, which may contain a password.
-[[nodiscard]] std::string uri_without_secrets(std::string_view uri);
+struct storage_record {
+  std::string name = {};       // without secrets; empty if the storage is not known
+  std::uint64_t identity = 0;  // see journal_identity.hpp
 
-/// The storage of the previous start; empty if it is not known.
-[[nodiscard]] std::string recorded_storage(const std::string& data_dir);
-/// The record only serves a check of the next start, so failures are ignored.
-void record_storage(const std::string& data_dir, const std::string& storage);
+  friend bool operator==(const storage_record&, const storage_record&) = default;
+};
+
+// The functions that use the records of a `data_dir` throw `casty::error` if the disk fails.
+
+/// The storage of the previous start.
+[[nodiscard]] storage_record recorded_storage(const std::string& data_dir);
+void record_storage(const std::string& data_dir, const storage_record& record);
 
 [[nodiscard]] std::string default_data_dir_of(const std::string& file);
 /// A default `data_dir` in the folder of `file` whose node has listened at this address, or empty.
@@ -41,7 +46,6 @@ struct node_addresses {
 
 /// Of the previous start. One that is not known is empty.
 [[nodiscard]] node_addresses recorded_addresses(const std::string& data_dir);
-/// Ignores failures, like `record_storage`.
 void record_addresses(const std::string& data_dir, const node_addresses& addresses);
 
 /// A path that still names the same file after the program has changed its working directory. An

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <condition_variable>
+#include <cstddef>
 #include <deque>
 #include <functional>
 #include <memory>
@@ -22,12 +23,18 @@ namespace casty::net {
 /// @thread  Any.
 class blocking_thread {
  public:
+  /// @param name         A literal.
   /// @param end_timeout  Limits the wait of the destructor. The remaining work then continues
   ///                     without its `done`, so it must own all that it uses.
-  explicit blocking_thread(transport& transport, std::optional<duration> end_timeout = {})
+  template <std::size_t Bytes>
+  blocking_thread(transport& transport, const char (&name)[Bytes],
+                  std::optional<duration> end_timeout = {})
       : end_timeout_(end_timeout),
         queue_(std::make_shared<task_queue>()),
-        thread_([queue = queue_, &transport] { run_tasks(*queue, transport); }) {}
+        thread_([queue = queue_, &transport, &name] {
+          detail::name_this_thread(name);
+          run_tasks(*queue, transport);
+        }) {}
   blocking_thread(const blocking_thread&) = delete;
   blocking_thread& operator=(const blocking_thread&) = delete;
   ~blocking_thread() {
@@ -64,7 +71,6 @@ class blocking_thread {
   };
 
   static void run_tasks(task_queue& queue, transport& transport) {
-    detail::name_this_thread("casty-agreedlog");
     std::unique_lock lock(queue.mutex);
     while (true) {
       queue.changed.wait(lock, [&] { return !queue.tasks.empty(); });

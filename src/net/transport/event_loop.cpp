@@ -7,6 +7,8 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
 
+#include "os/files.hpp"
+
 namespace casty::net {
 
 namespace {
@@ -102,6 +104,7 @@ bool event_loop::spin_for_event() {
 // Waits for one event, unless there is something to do already, or the wait is cancelled.
 template <class CalledOff>
 void event_loop::run_some(duration until, CalledOff is_called_off) {
+  const os::file_ban ban;
   current_loop = this;
   bool has_more = true;
   for (int rounds = 0; rounds < rounds_max && has_more; ++rounds) {
@@ -171,6 +174,7 @@ bool event_loop::poll() noexcept {
   if (!is_running_.load(std::memory_order_acquire) || !ownership_.try_take_as_guest()) {
     return false;
   }
+  const os::file_ban ban;
   const duration now = steady::now().time_since_epoch();
   const bool is_often = now - std::exchange(polled_at_, now) <= frequent_poll_interval;
   const bool has_called = !context_.stopped() && run_calls();

@@ -28,7 +28,7 @@ void tls_transport::reload() { context_->reload(); }
 
 void tls_transport::check_later() {
   next_check_ = transport_below_.after(check_interval, [this] {
-    context_->reload_if_changed();
+    context_->look_for_changes(true);
     context_->check_expiry();
     check_later();
   });

@@ -40,6 +40,9 @@ struct tls_hooks {
   std::function<void(const certificate_status&)> checked = {};
   /// Called when changed files have been taken into use.
   std::function<void()> reloaded = {};
+  /// Like `file_checks::begin`. Empty: the thread of the transport looks at the files itself, which
+  /// suits only a simulated one.
+  std::function<void(std::function<void()> look, std::function<void()> done)> run_aside = {};
 };
 
 class tls_context;
@@ -48,7 +51,7 @@ class tls_context;
 /// host as DNS name or IP address (subjectAltName). The streams of both sides can compare the
 /// certificate of the peer with a host. Sessions are not resumed.
 ///
-/// The files are checked for each new connection and every 10 s, and read again if they have
+/// The files are checked beside each new connection and every 10 s, and read again if they have
 /// changed. Then open connections end if the certificate of their peer is no longer trusted. Its
 /// expiry ends them only if the change revokes some certificate.
 ///

@@ -18,6 +18,7 @@
 #include "core/error_detail.hpp"
 #include "net/transport/tls_refusal.hpp"
 #include "net/transport/tls_trial.hpp"
+#include "net/transport/tls_trust.hpp"
 
 namespace casty::net {
 
@@ -82,14 +83,14 @@ std::string refusal_of(X509_STORE_CTX* store) {
 
 // A list of revoked certificates is also in force after its end, and on a node whose clock is
 // behind. Refusing all peers would be worse.
-int ignore_crl_dates(int is_good, X509_STORE_CTX* store) noexcept {
+int apply_lists(int is_good, X509_STORE_CTX* store) noexcept {
   const int failure = X509_STORE_CTX_get_error(store);
   if (is_good == 0 &&
       (failure == X509_V_ERR_CRL_HAS_EXPIRED || failure == X509_V_ERR_CRL_NOT_YET_VALID)) {
     X509_STORE_CTX_set_error(store, X509_V_OK);
     return 1;
   }
-  return is_good;
+  return refuse_revoked(is_good, store);
 }
 
 // The handshake of an open connection has checked the dates. OpenSSL continues with its other
@@ -101,7 +102,7 @@ int ignore_all_dates(int is_good, X509_STORE_CTX* store) noexcept {
     X509_STORE_CTX_set_error(store, X509_V_OK);
     return 1;
   }
-  return ignore_crl_dates(is_good, store);
+  return apply_lists(is_good, store);
 }
 
 // OpenSSL selects a list by the name of its issuer, and by a key identifier that a list may lack.
@@ -125,7 +126,7 @@ STACK_OF(X509_CRL)* lists_of_issuer(const X509_STORE_CTX* store, const X509_NAME
 
 // Keeps the reason, because OpenSSL reports later only that the verification has failed.
 int keep_reason(int was_good, X509_STORE_CTX* store) noexcept {
-  const int is_good = ignore_crl_dates(was_good, store);
+  const int is_good = apply_lists(was_good, store);
   if (is_good == 0) {
     const auto* session = static_cast<const SSL*>(
         X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()));
@@ -223,8 +224,9 @@ context_ptr context_with(const tls_contents& contents) {
 #ifdef SSL_OP_NO_RX_CERTIFICATE_COMPRESSION
   SSL_CTX_set_options(to, SSL_OP_NO_RX_CERTIFICATE_COMPRESSION);  // it would hide the curves
 #endif
-  if (contents.revocations != nullptr) {
-    X509_STORE* const store = SSL_CTX_get_cert_store(to);
+  X509_STORE* const store = SSL_CTX_get_cert_store(to);
+  trust_each_certificate(*store);
+  if (!contents.revocations.lists.empty()) {  // then the issuer of each peer needs a list
     X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK);
     X509_STORE_set_lookup_crls(store, lists_of_issuer);
   }
@@ -256,9 +258,14 @@ void expect_host(SSL& session, const std::string& host) {
   if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(&session), host.c_str()) == 1) {
     return;
   }
-  if (SSL_set1_host(&session, host.c_str()) != 1) {
+  if (X509_VERIFY_PARAM_set1_host(SSL_get0_param(&session), host.c_str(), 0) != 1) {
     throw error(errc::bad_argument, "'" + host + "' is not a valid host: " + openssl_error());
   }
+}
+
+// This name is not a host, so no release takes its holder for a member.
+bool is_of_client(X509& certificate) noexcept {
+  return X509_check_email(&certificate, "client@casty.invalid", 0, host_flags) == 1;
 }
 
 tls_context::tls_context(tls_options files, tls_hooks hooks)
@@ -266,9 +273,10 @@ tls_context::tls_context(tls_options files, tls_hooks hooks)
   reload();
 }
 
-// The stamps are taken first, so that a file that changes during the reload is read again.
-void tls_context::reload() {
-  tried_ = stamps_now();
+void tls_context::reload() { take(read_texts(files_)); }
+
+void tls_context::take(const tls_texts& texts) {
+  tried_ = texts.stamps;
   tls_contents next = contents_;
   std::optional<error> failure;
   const auto attempt = [&](const auto& read) {
@@ -281,9 +289,9 @@ void tls_context::reload() {
       failure = failure.value_or(unusable);
     }
   };
-  attempt([&] { next.authorities = read_authorities(files_); });
-  attempt([&] { next.revocations = read_revocations(files_); });
-  attempt([&] { replace_key_pair(next); });
+  attempt([&] { decode_authorities(texts, next); });
+  attempt([&] { decode_revocations(texts, next); });
+  attempt([&] { replace_key_pair(texts, next); });
   use(std::move(next));
   if (failure) {
     throw error(*failure);
@@ -295,9 +303,9 @@ void tls_context::reload() {
 
 // If peers refuse both certificates, the file decides. They may have other authorities than this
 // node, which nothing here can show.
-void tls_context::replace_key_pair(tls_contents& next) const {
+void tls_context::replace_key_pair(const tls_texts& texts, tls_contents& next) const {
   tls_contents renewed = next;
-  renewed.key_pair = read_key_pair(files_);
+  decode_key_pair(texts, renewed);
   if (next.key_pair != nullptr) {
     const std::string refusal = own_refusal_in(*context_with(renewed));
     if (!refusal.empty() && own_refusal_in(*context_with(next)).empty()) {
@@ -324,14 +332,31 @@ void tls_context::use(tls_contents next) {
   }
 }
 
-void tls_context::reload_if_changed() {
-  const stamps current = stamps_now();
-  const bool is_first_attempt = current != tried_;
-  if (current == loaded_ && !is_first_attempt) {
-    return;
+void tls_context::look_for_changes(bool repeats_failure) {
+  const auto changed = std::make_shared<std::optional<tls_texts>>();
+  const auto look = [changed, files = files_, tried = tried_,
+                     must_read = repeats_failure && tried_ != loaded_] {
+    if (must_read || stamps_of(files) != tried) {
+      *changed = read_texts(files);
+    }
+  };
+  const auto done = [this, changed] {
+    if (const std::optional<tls_texts>& texts = *changed) {
+      take_changed(*texts);
+    }
+  };
+  if (hooks_.run_aside) {
+    hooks_.run_aside(look, done);
+  } else {
+    look();
+    done();
   }
+}
+
+void tls_context::take_changed(const tls_texts& texts) {
+  const bool is_first_attempt = texts.stamps != tried_;
   try {
-    reload();
+    take(texts);
     if (hooks_.reloaded) {
       hooks_.reloaded();
     }
@@ -366,9 +391,10 @@ std::vector<certificate_expiry> tls_context::own_chain(std::int64_t now) const {
   for (int at = 0; at < sk_X509_num(certificates); ++at) {
     X509* const each = sk_X509_value(certificates, at);
     const ASN1_TIME* const end = X509_get0_notAfter(each);
-    found.push_back({at == 0                          ? certificate_role::node
-                     : X509_self_signed(each, 0) == 1 ? certificate_role::authority
-                                                      : certificate_role::intermediate,
+    const bool is_trusted = at >= X509_STORE_CTX_get_num_untrusted(chain.get());
+    found.push_back({at == 0      ? certificate_role::node
+                     : is_trusted ? certificate_role::authority
+                                  : certificate_role::intermediate,
                      subject_of(each, ""), seconds_between(today.get(), end),
                      seconds_between(X509_get0_notBefore(each), end)});
   }
@@ -422,8 +448,7 @@ std::optional<std::string> tls_context::objection_to(const SSL& session) {
     return "OpenSSL cannot verify the certificate of a peer: " + openssl_error();
   }
   X509_STORE_CTX_set_time(store.get(), 0, wall_clock_seconds());
-  X509_STORE_CTX_set_verify_cb(store.get(),
-                               has_new_revocation_ ? ignore_crl_dates : ignore_all_dates);
+  X509_STORE_CTX_set_verify_cb(store.get(), has_new_revocation_ ? apply_lists : ignore_all_dates);
   if (X509_verify_cert(store.get()) == 1) {
     return std::nullopt;
   }
@@ -436,9 +461,7 @@ std::optional<std::string> tls_context::objection_to(const SSL& session) {
 }
 
 tls_session tls_context::new_session(std::string& refusal) {
-  if (stamps_now() != tried_) {
-    reload_if_changed();
-  }
+  look_for_changes(false);
   tls_session made(SSL_new(read_.get()));
   if (made == nullptr || SSL_set_app_data(made.get(), &refusal) != 1) {
     throw error(errc::unavailable, "OpenSSL cannot create a TLS session: " + openssl_error());
@@ -447,11 +470,6 @@ tls_session tls_context::new_session(std::string& refusal) {
     X509_VERIFY_PARAM_set_time(SSL_get0_param(made.get()), hooks_.wall_clock_seconds());
   }
   return made;
-}
-
-tls_context::stamps tls_context::stamps_now() const noexcept {
-  return {os::stamp_of(files_.ca_file), os::stamp_of(files_.certificate_file),
-          os::stamp_of(files_.key_file), os::stamp_of(files_.crl_file)};
 }
 
 }  // namespace casty::net

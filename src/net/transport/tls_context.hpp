@@ -2,7 +2,6 @@
 /// The CA, the certificate and the key that all TLS connections of a node share, read from files.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -15,7 +14,6 @@
 
 #include "net/transport/tls.hpp"
 #include "net/transport/tls_files.hpp"
-#include "os/files.hpp"
 
 namespace casty::net {
 
@@ -38,6 +36,7 @@ inline constexpr unsigned host_flags =
 ///
 /// @throws  `casty::error` with bad_argument.
 void expect_host(SSL& session, const std::string& host);
+[[nodiscard]] bool is_of_client(X509& certificate) noexcept;
 
 /// An open connection, whose peer is verified again when the files have changed.
 class verified_connection {
@@ -53,12 +52,16 @@ class tls_context {
  public:
   tls_context(tls_options files, tls_hooks hooks);
 
+  /// Blocks, like the constructor.
   void reload();
-  /// Also repeats a failed attempt, which may only have lacked a file descriptor.
-  void reload_if_changed();
+  /// Takes changed files into use, with `tls_hooks::run_aside`.
+  ///
+  /// @param repeats_failure  Also repeats a failed attempt, which may only have lacked a file
+  ///                         descriptor.
+  void look_for_changes(bool repeats_failure);
   /// Reports the status of the certificates, and warns once a day while a renewal is due.
   void check_expiry();
-  /// Makes a session for one side of a connection, from the current files.
+  /// Makes a session for one side of a connection, and looks for changed files.
   ///
   /// @param refusal  Receives the reason if the certificate of the peer is refused. Must outlive
   ///                 the session.
@@ -75,19 +78,18 @@ class tls_context {
   [[nodiscard]] std::optional<std::string> objection_to(const SSL& session);
 
  private:
-  using stamps = std::array<os::file_stamp, 4>;
-
-  void replace_key_pair(tls_contents& next) const;
+  void take(const tls_texts& texts);
+  void take_changed(const tls_texts& texts);
+  void replace_key_pair(const tls_texts& texts, tls_contents& next) const;
   void use(tls_contents next);
   [[nodiscard]] std::string own_refusal_in(SSL_CTX& context) const;
-  [[nodiscard]] stamps stamps_now() const noexcept;
   [[nodiscard]] std::int64_t wall_clock_seconds() const;
   [[nodiscard]] std::vector<certificate_expiry> own_chain(std::int64_t now) const;
 
   tls_options files_;
   tls_hooks hooks_;
-  stamps tried_ = {};
-  stamps loaded_ = {};
+  tls_stamps tried_ = {};
+  tls_stamps loaded_ = {};
   tls_contents contents_;
   std::unique_ptr<SSL_CTX, ended_by<SSL_CTX_free>> read_;  // shared with its sessions
   std::set<verified_connection*> open_;

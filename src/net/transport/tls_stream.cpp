@@ -135,8 +135,8 @@ bool tls_state::is_named(const std::string& host) const {
   if (shown == nullptr) {
     return false;
   }
-  if (host.empty()) {  // this name is not a host, so no release takes its holder for a member
-    return X509_check_email(shown.get(), "client@casty.invalid", 0, host_flags) == 1;
+  if (host.empty()) {
+    return is_of_client(*shown);
   }
   constexpr int no_ip = -2;
   const int of_ip = X509_check_ip_asc(shown.get(), host.c_str(), 0);

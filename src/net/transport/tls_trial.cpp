@@ -82,6 +82,9 @@ std::string refusal_by_peers(SSL_CTX& context, const tls_options& own, std::int6
       result == X509_V_ERR_HOSTNAME_MISMATCH || result == X509_V_ERR_IP_ADDRESS_MISMATCH) {
     return refusal + "; it must contain the host " + own.own_host;
   }
+  if (failure.empty() && own.is_client && !is_of_client(*SSL_CTX_get0_certificate(&context))) {
+    return "the certificate of a client needs the subjectAltName email:client@casty.invalid";
+  }
   return failure.empty() || refusal.empty() ? failure : refusal;
 }
 

@@ -5,11 +5,10 @@
 #include <chrono>
 #include <climits>
 #include <future>
-#include <string_view>
 #include <thread>
 #include <utility>
 
-#include "core/reject_if.hpp"
+#include "persistence/postgres/connection_string.hpp"
 #include "persistence/postgres/libpq.hpp"
 #include "persistence/store_requests.hpp"
 #include "runtime/services/thread_name.hpp"
@@ -22,28 +21,6 @@ namespace {
 [[nodiscard]] std::string whole_seconds(duration timeout) {
   return std::to_string(
       std::min<std::int64_t>(((timeout.count() - 1) / 1'000'000'000) + 1, INT_MAX / 1000));
-}
-
-constexpr std::string_view mistyped_conninfo =
-    "the connection string is not valid: write 'host=... dbname=...' or a postgresql:// URI, with "
-    "%40 for @ and %2F for / in a password; it is not shown here, as it may contain one";
-
-// libpq quotes what it cannot use. In `postgresql://user:p@ss@host` or `user:p/ss@host` this is a
-// part of the password, which libpq takes for a host, a port or a database.
-[[nodiscard]] bool may_quote_password(const std::string& conninfo) {
-  const std::unique_ptr<PQconninfoOption, decltype(&::PQconninfoFree)> parsed(
-      libpq().PQconninfoParse(conninfo.c_str(), nullptr), libpq().PQconninfoFree);
-  reject_if(parsed == nullptr, std::string(mistyped_conninfo));
-  const auto is_suspicious = [](std::string_view name, std::string_view value) {
-    return name == "port" ? value.find_first_not_of("0123456789,") != std::string_view::npos
-                          : (name == "host" || name == "dbname") && value.find('@') < value.size();
-  };
-  const PQconninfoOption* each = parsed.get();
-  while (each->keyword != nullptr &&
-         (each->val == nullptr || !is_suspicious(each->keyword, each->val))) {
-    ++each;
-  }
-  return each->keyword != nullptr;
 }
 
 // A later value counts, so `conninfo` has precedence. Keepalives keep firewalls from dropping an
@@ -68,7 +45,7 @@ void connection_closer::operator()(pg_conn* handle) const noexcept { libpq().PQf
 // interrupted. So it runs on a thread that a journal can leave behind at its end.
 connection_handle open_connection(const std::string& conninfo, const wait_limit& limit,
                                   wanted_host wanted) {
-  const bool hides_reason = may_quote_password(conninfo);
+  const bool hides_reason = may_quote_password(values_of(conninfo));
   std::packaged_task<connection_handle()> attempt([conninfo, timeout = limit.timeout(), wanted] {
     detail::name_this_thread("casty-pg-open");
     return connect_blocking(conninfo, timeout, wanted);

@@ -4,6 +4,7 @@
 #include <random>
 #include <utility>
 
+#include "persistence/postgres/identity.hpp"
 #include "persistence/postgres/sql_text.hpp"
 
 namespace casty::postgres {
@@ -44,6 +45,20 @@ constexpr std::chrono::seconds upgrade_pause{5};  // a failed attempt delays rea
   }
 }
 
+// Any role sees the processes in these two views. A backup and a logical subscriber are no standby.
+// The journal turns a `synchronous_commit` of `off` into `on`.
+[[nodiscard]] bool has_only_asynchronous_standbys(connection& server) try {
+  return server
+      .ask(
+          "SELECT (current_setting('synchronous_standby_names') = '' OR "
+          "current_setting('synchronous_commit') = 'local') AND EXISTS (SELECT FROM "
+          "pg_stat_replication WHERE application_name <> 'pg_basebackup' AND pid NOT IN (SELECT "
+          "active_pid FROM pg_replication_slots WHERE slot_type = 'logical' AND active))")
+      .truth(0, 0);
+} catch (const refusal&) {
+  return false;
+}
+
 [[nodiscard]] std::vector<rows> without_first(std::vector<rows> results) {
   results.erase(results.begin());
   return results;
@@ -51,12 +66,18 @@ constexpr std::chrono::seconds upgrade_pause{5};  // a failed attempt delays rea
 
 }  // namespace
 
-session::session(std::string conninfo, const postgres_options& options, bool shares_new)
+session::session(std::string conninfo, const postgres_options& options, storage_opening* opening)
     : conninfo_(std::move(conninfo)),
       options_(options),
       limit_(options.timeout),
       fence_(new_fence()) {
-  const bool is_new = connect() == layout::none;
+  const detail::found_journal former = [this] {
+    const layout first = connect();
+    return find_journal(*server_, first);
+  }();
+  const std::uint64_t new_identity = opening != nullptr ? opening->check(former) : 0;
+  const bool is_new = !former.exists;
+  const bool shares_new = opening != nullptr;
   if (is_new) {
     create_tables(*server_);
   }
@@ -68,6 +89,21 @@ session::session(std::string conninfo, const postgres_options& options, bool sha
       need_current_tables();
     }
     switch_layout(*server_, is_shared ? layout::exclusive_appends : layout::shared_appends);
+  }
+  identity_ = former.identity;
+  if (opening != nullptr) {
+    identity_ = identity_ != 0 ? identity_ : store_identity(*server_, new_identity);
+    opening->identity = identity_;
+    opening->has_only_asynchronous_standbys = has_only_asynchronous_standbys(*server_);
+  }
+}
+
+void session::require_identity(std::int64_t found) const {
+  if (static_cast<std::uint64_t>(found) != identity_) {
+    throw failure(errc::unavailable,
+                  "the database has another journal than the one that this process has opened; "
+                  "restore that journal, or correct the connection string",
+                  false);
   }
 }
 
@@ -111,8 +147,12 @@ bool session::need_connection() {
     throw failure(errc::unavailable, "the connection is lost: " + loss_reason_, false);
   }
   try {
-    if (connect() == layout::none) {  // new tables would let all entities begin again
+    const layout found = connect();
+    if (found == layout::none) {  // new tables would let all entities begin again
       throw failure(errc::unavailable, "the database has no journal any more", false);
+    }
+    if (identity_ != 0) {
+      require_identity(static_cast<std::int64_t>(find_journal(*server_, found).identity));
     }
   } catch (const error& failed) {
     lose(failed);
@@ -185,7 +225,16 @@ std::string session::sql_of(const repeated_statement& repeated) {
 std::vector<rows> session::read(std::vector<statement> statements) {
   statements.insert(statements.begin(),
                     {"SELECT pg_is_in_recovery(), set_config('enable_bitmapscan', 'off', true)"});
+  // Behind a pooler, the database can change without a new connection. An entity reads first.
+  const bool checks_identity = identity_ != 0 && !server_->is_direct();
+  if (checks_identity) {
+    statements.push_back({select_identity});
+  }
   std::vector<rows> results = server_->read(statements);
+  if (checks_identity) {
+    require_identity(results.back().number(0, 0));
+    results.pop_back();
+  }
   if (is_writer_ && results.front().truth(0, 0)) {
     throw refusal(read_only_state, "the server is a standby, and no other one accepts writes");
   }

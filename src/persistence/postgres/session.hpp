@@ -17,6 +17,7 @@
 #include "persistence/postgres/confidential_values.hpp"
 #include "persistence/postgres/exclusive_lock.hpp"
 #include "persistence/postgres/layout.hpp"
+#include "persistence/postgres/open_journal.hpp"
 #include "persistence/postgres/prepared_statements.hpp"
 
 namespace casty::postgres {
@@ -28,8 +29,8 @@ class session {
  public:
   /// Connects, and creates or upgrades the tables. If they cannot be upgraded, only reads work.
   ///
-  /// @param shares_new  New tables get `concurrent_appends`, unless the options have a choice.
-  session(std::string conninfo, const postgres_options& options, bool shares_new);
+  /// @param opening  Null unless the journal is the storage of a node.
+  session(std::string conninfo, const postgres_options& options, storage_opening* opening);
 
   /// Calls `work`, which uses the functions below. If a connection of earlier work turns out to be
   /// lost, read-only or without the lock of `exclusive`, it calls `work` once more, with a new one.
@@ -66,6 +67,8 @@ class session {
 
  private:
   [[nodiscard]] layout connect();
+  /// The same address may lead to another database later.
+  void require_identity(std::int64_t found) const;
   /// Sets `has_current_tables_`, or else `upgrade_obstacle_`.
   void try_upgrade();
   /// True if the connection is new.
@@ -83,6 +86,7 @@ class session {
   std::unique_ptr<connection> server_;
   prepared_statements prepared_;  // of `server_`
   std::uint64_t generation_ = 0;
+  std::uint64_t identity_ = 0;  // of the journal; 0 if it has none
   bool is_writer_ = false;  // so it must not read from a standby, which may lack its events
 
   bool has_current_tables_ = false;  // false until the first check on `server_`

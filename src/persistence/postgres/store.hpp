@@ -18,8 +18,8 @@ namespace casty::postgres {
 /// See `grouped_journal`. All functions throw `failure`.
 class store {
  public:
-  store(const std::string& conninfo, const postgres_options& options, bool shares_new)
-      : session_(conninfo, options, shares_new) {}
+  store(const std::string& conninfo, const postgres_options& options, storage_opening* opening)
+      : session_(conninfo, options, opening) {}
   store(const store&) = delete;
   store& operator=(const store&) = delete;
 

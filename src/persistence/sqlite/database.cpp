@@ -1,5 +1,7 @@
 #include "persistence/sqlite/database.hpp"
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <filesystem>
 #include <system_error>
@@ -7,6 +9,7 @@
 
 #include <sqlite3.h>
 
+#include "core/hex_text.hpp"
 #include "os/files.hpp"
 #include "persistence/sqlite/read_errors.hpp"
 #include "persistence/sqlite/sync_guard.hpp"
@@ -40,19 +43,25 @@ namespace {
   }
 }
 
-[[nodiscard]] bool is_error_of_disk(int code, int error_number) noexcept {
+[[nodiscard]] bool is_error_of_disk(int code, int error_number, bool was_open) noexcept {
   switch (code & 0xFF) {
     case SQLITE_FULL:
     case SQLITE_IOERR:
       return true;
     case SQLITE_CANTOPEN:
-      return error_number == ENOSPC || error_number == EDQUOT || error_number == EIO;
+      return error_number != 0 && !os::proves_absence(error_number) &&
+             (was_open || !is_mistake_in_path(error_number));
     default:
       return false;
   }
 }
 
 }  // namespace
+
+bool is_mistake_in_path(int error_number) noexcept {
+  constexpr std::array mistakes{EACCES, EPERM, EROFS, EISDIR, ELOOP, ENAMETOOLONG, ENOTSUP};
+  return std::ranges::count(mistakes, error_number) != 0;
+}
 
 void database::closer::operator()(sqlite3* open) const noexcept { ::sqlite3_close_v2(open); }
 
@@ -85,10 +94,17 @@ void database::reconnect() {
 
 void database::open_for_writing(const char* vfs) {
   if (vfs == nullptr) {
+    // SQLite gives these names another meaning. Its build decides whether it reads URIs.
+    if (path_.starts_with("file:") || path_ == ":memory:") {
+      throw failure(errc::bad_argument,
+                    path_ + R"(: a journal takes a plain path; remove "file:" and its parameters, )"
+                            "or use in_memory_journal",
+                    true);
+    }
     // SQLite creates files that everybody may read. It gives the log the mode of the database.
-    (void)os::create_private_file(path_.c_str());  // SQLite reports what is wrong
+    (void)os::create_private_target(path_.c_str());  // SQLite reports what is wrong
   }
-  const placed_file opened = file_at(path_.c_str());
+  const os::file_identity opened = os::identity_of(path_.c_str());
   sqlite3* open = nullptr;
   const int code = ::sqlite3_open_v2(
       path_.c_str(), &open,
@@ -121,10 +137,9 @@ database::database(std::string path, for_reading /*mode*/)
                   path_ + ": " + (failed ? failed.message() : "it is not a file"), true);
   }
   lock_.emplace(file.c_str(), path_, true);
-  std::string uri = "file:";
-  for (const char each : file) {
-    uri += each == '%' ? "%25" : each == '?' ? "%3F" : each == '#' ? "%23" : std::string(1, each);
-  }
+  std::string uri = "file:" + detail::percent_encoded(file, [](char each) {
+                      return each != '%' && each != '?' && each != '#';
+                    });
   uri += file_at((file + "-wal").c_str()).inode == 0 ? "?immutable=1" : "";
   sqlite3* open = nullptr;
   const int code = ::sqlite3_open_v2(
@@ -140,14 +155,15 @@ database::database(std::string path, for_reading /*mode*/)
 }
 
 // SQLite has not used the content of the file yet.
-void database::lock_file(const placed_file& opened) {
-  // The name is empty for a database in memory.
+void database::lock_file(const os::file_identity& opened) {
+  // The name is empty for a temporary database.
   if (const char* const file = ::sqlite3_db_filename(open_.get(), "main");
       *file != '\0' && !lock_) {
     lock_.emplace(file, path_);
   }
   // Otherwise the connection and the lock might have different files.
-  if (opened.inode != 0 && opened != file_at(path_.c_str())) {
+  if (const placed_file found = file_at(path_.c_str());
+      opened.inode != 0 && (opened.inode != found.inode || opened.device != found.device)) {
     throw failure(errc::unavailable,
                   path_ + ": it was moved or replaced while it was being opened; try again", false);
   }
@@ -163,12 +179,12 @@ void database::fail(int code) const {
     fail_damaged(problem);
   }
   const int error_number = open_ == nullptr ? 0 : ::sqlite3_system_errno(open_.get());
-  if (!is_error_of_disk(code, error_number)) {
+  if (!is_error_of_disk(code, error_number, lock_.has_value())) {
     throw failure(meaning_of(code), path_ + ": " + problem, false);
   }
   if ((code & 0xFF) == SQLITE_CANTOPEN) {
     throw disk_failure(
-        error_number == EIO ? errc::unavailable : errc::full,
+        error_number == ENOSPC || error_number == EDQUOT ? errc::full : errc::unavailable,
         path_ + ": " + problem + ": " + std::generic_category().message(error_number), false);
   }
   if (code == SQLITE_IOERR_FSYNC || code == SQLITE_IOERR_DIR_FSYNC) {
@@ -207,6 +223,7 @@ statement database::prepare(std::string_view sql) {
 }
 
 void database::execute(const char* sql) {
+  os::assert_may_wait_for_files();
   if (const int code = ::sqlite3_exec(open_.get(), sql, nullptr, nullptr, nullptr);
       code != SQLITE_OK) {
     fail(code);
@@ -326,7 +343,11 @@ void database::report_to(detail::thread_progress& progress) noexcept {
 
 database::placed_file database::file_at(const char* path) {
   const os::file_identity found = os::identity_of(path);
-  return {path, found.device, found.inode, found.error_number};
+  if (found.error_number != 0 && !os::proves_absence(found.error_number)) {
+    throw disk_failure(errc::unavailable,
+                       path + (": " + std::generic_category().message(found.error_number)), true);
+  }
+  return {path, found.device, found.inode};
 }
 
 void database::remember_files() {
@@ -337,19 +358,10 @@ void database::remember_files() {
 // `SQLITE_FCNTL_HAS_MOVED` does not check the write-ahead log, which contains the newest commits.
 void database::check_files() const {
   for (const placed_file& each : files_) {
-    const placed_file found = file_at(each.path.c_str());
-    if (found.error_number == EIO || found.error_number == ESTALE) {
-      throw disk_failure(errc::unavailable,
-                         each.path + ": " + std::generic_category().message(found.error_number),
-                         true);
-    }
-    if (each.inode == 0 || each != found) {
+    if (each.inode == 0 || each != file_at(each.path.c_str())) {
       throw moved_file(
           errc::unavailable,
-          each.path +
-              ": it was deleted, moved or replaced while it was open; put it back, and "
-              "open the journal again",
-          true);
+          each.path + ": it was deleted, moved or replaced while it was open; put it back", true);
     }
   }
 }
@@ -380,6 +392,7 @@ void statement::bind_one(int position, byte_view value) {
 }
 
 bool execution::step() {
+  os::assert_may_wait_for_files();
   const int code = ::sqlite3_step(prepared());
   if (code != SQLITE_ROW && code != SQLITE_DONE) {
     statement_->database_->fail(code);
@@ -418,7 +431,6 @@ void execution::pass_to(statement& target) const {
 
 // SQLite's `quote` ends a text at a null character.
 std::string execution::literals_from(int first) const {
-  constexpr std::string_view hex_digits = "0123456789abcdef";
   std::string list;
   for (int column = first; column < ::sqlite3_column_count(prepared()); ++column) {
     list += column == first ? "" : ", ";
@@ -428,10 +440,8 @@ std::string execution::literals_from(int first) const {
       continue;
     }
     list += "x'";
-    for (const std::byte each : bytes(column)) {
-      list += hex_digits[std::to_integer<unsigned>(each) / 16];
-      list += hex_digits[std::to_integer<unsigned>(each) % 16];
-    }
+    const byte_view value = bytes(column);
+    detail::append_hex(list, {reinterpret_cast<const char*>(value.data()), value.size()});
     list += type == SQLITE_TEXT ? "' || ''" : "'";
   }
   return list;

@@ -13,6 +13,7 @@
 
 #include "casty/core/error.hpp"
 #include "casty/wire/bytes.hpp"
+#include "os/files.hpp"
 #include "persistence/grouped_journal.hpp"
 #include "persistence/sqlite/file_lock.hpp"
 
@@ -34,6 +35,9 @@ class moved_file : public failure {
  public:
   using failure::failure;
 };
+
+/// At the first opening, these errors show a wrong path or missing rights, which do not pass.
+[[nodiscard]] bool is_mistake_in_path(int error_number) noexcept;
 
 class statement;
 
@@ -121,14 +125,13 @@ class database {
     std::string path;
     std::uint64_t device = 0;
     std::uint64_t inode = 0;
-    int error_number = 0;  // why there is no inode
 
     friend bool operator==(const placed_file&, const placed_file&) = default;
   };
   // The inode is 0 if there is no file.
   [[nodiscard]] static placed_file file_at(const char* path);
   void open_for_writing(const char* vfs);
-  void lock_file(const placed_file& opened);
+  void lock_file(const os::file_identity& opened);
   [[noreturn]] void fail_sync(const std::string& problem) const;
 
   std::string path_;

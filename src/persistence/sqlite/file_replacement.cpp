@@ -67,7 +67,7 @@ std::optional<bool> has_plain_rows(database& file) {
 std::string unused_kept_path(const database& damaged, const std::string& damage) {
   for (unsigned number = 1; number <= kept_files_max; ++number) {
     const std::string path = damaged.real_path() + ".damaged-" + std::to_string(number);
-    if (std::error_code ignored; !filesystem::exists(path, ignored)) {
+    if (!detail::path_exists(path)) {
       return path;
     }
   }
@@ -259,10 +259,9 @@ predecessor predecessor_of(database& file) {
     return {};
   }
   const std::string kept_file = file.text("SELECT kept_file FROM predecessor");
-  std::error_code ignored;
   return {kept_file, file.number("SELECT may_have_plain_data FROM predecessor") != 0,
           file.number("SELECT has_lost_catalog FROM predecessor") != 0 &&
-              filesystem::exists(kept_file, ignored)};
+              !os::proves_absence(os::identity_of(kept_file.c_str()).error_number)};
 }
 
 std::vector<std::int64_t> incomplete_streams(database& file) {

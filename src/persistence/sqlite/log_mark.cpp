@@ -66,8 +66,12 @@ bool log_mark::has_foreign_log(const database& file) {
       version != 1) {
     return false;
   }
+  const std::string log = file.real_path() + "-wal";
   std::error_code failed;
-  const std::uintmax_t bytes = std::filesystem::file_size(file.real_path() + "-wal", failed);
+  const std::uintmax_t bytes = std::filesystem::file_size(log, failed);
+  if (failed && !os::proves_absence(failed.value())) {
+    throw disk_failure(errc::unavailable, log + ": " + failed.message(), false);
+  }
   return !failed && bytes != 0;
 }
 

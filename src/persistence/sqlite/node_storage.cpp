@@ -1,7 +1,10 @@
 #include "persistence/sqlite/node_storage.hpp"
 
 #include <chrono>
+#include <cstdint>
+#include <filesystem>
 #include <optional>
+#include <system_error>
 #include <thread>
 #include <utility>
 
@@ -13,15 +16,15 @@ namespace casty::sqlite {
 
 namespace {
 
-constexpr std::chrono::seconds storage_reopen_delay{1};
 // The caller cannot terminate its node meanwhile. Afterwards, a supervisor restarts the program.
 constexpr std::chrono::seconds first_opening_timeout{60};
 
-journal open_when_disk_works(const std::string& path, const logger& log) {
+template <class Attempt>
+auto when_disk_works(const logger& log, const Attempt& attempt) {
   const auto deadline = std::chrono::steady_clock::now() + first_opening_timeout;
-  for (bool is_logged = false;; std::this_thread::sleep_for(storage_reopen_delay)) {
+  for (bool is_logged = false;; std::this_thread::sleep_for(usual_reopen_delay)) {
     try {
-      return open_journal(path, {}, nullptr, {.reopen_delay = storage_reopen_delay});
+      return attempt();
     } catch (const disk_failure& failed) {
       if (std::chrono::steady_clock::now() >= deadline) {
         throw;
@@ -36,9 +39,26 @@ journal open_when_disk_works(const std::string& path, const logger& log) {
 
 }  // namespace
 
+bool has_content(const std::string& path, const logger& log) {
+  return when_disk_works(log, [&path] {
+    std::error_code failed;
+    const std::uintmax_t bytes = std::filesystem::file_size(path, failed);
+    if (failed && is_mistake_in_path(failed.value())) {
+      throw error(errc::unavailable, path + ": " + failed.message());
+    }
+    if (failed && !os::proves_absence(failed.value())) {
+      throw disk_failure(errc::unavailable, path + ": " + failed.message(), false);
+    }
+    return !failed && bytes != 0;
+  });
+}
+
 journal open_storage(const std::string& path, const logger& log) {
   std::optional<journal> opened;
-  detail::track_opening(path, [&] { opened = open_when_disk_works(path, log); });
+  const auto open = [&path] {
+    return open_journal(path, {}, nullptr, {.reopen_delay = usual_reopen_delay});
+  };
+  detail::track_opening(path, [&] { opened = when_disk_works(log, open); });
   return opened.value();  // NOLINT(bugprone-unchecked-optional-access): the function has run
 }
 

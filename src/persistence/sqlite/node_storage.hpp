@@ -9,11 +9,12 @@
 
 namespace casty::sqlite {
 
-/// Like `sqlite_journal`, but the journal outlasts the errors of its disk: it opens its file again
-/// each second, and holds the lock meanwhile. This call repeats the first opening, too, for up to a
+/// Like `sqlite_journal`, but while the disk fails, this call repeats the opening for up to a
 /// minute.
 ///
 /// @throws  Like `sqlite_journal`.
 [[nodiscard]] journal open_storage(const std::string& path, const logger& log);
+/// False if the file is missing or empty. It waits for the disk in the same way.
+[[nodiscard]] bool has_content(const std::string& path, const logger& log);
 
 }  // namespace casty::sqlite

@@ -10,6 +10,9 @@
 
 namespace casty::sqlite {
 
+/// Of all journals on real disks. They hold their lock meanwhile.
+inline constexpr std::chrono::seconds usual_reopen_delay{1};
+
 struct stream_limits {
   /// The weight of a record is its size, but at least this.
   static constexpr std::size_t weight_min = 512;

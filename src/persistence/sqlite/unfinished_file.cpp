@@ -25,8 +25,10 @@ std::string unused_backup_path(const std::string& path) {
   reject_if(path.empty() || path.find('\0') != std::string::npos,
             "the path of a backup is empty, or contains a null character");
   for (const std::string& each : {path, path + "-wal"}) {
-    if (std::error_code hidden; exists(std::filesystem::symlink_status(each, hidden))) {
-      fail_backup(each, EEXIST);
+    std::error_code failed;
+    if (std::filesystem::symlink_status(each, failed).type() !=
+        std::filesystem::file_type::not_found) {
+      fail_backup(each, failed ? failed.value() : EEXIST);
     }
   }
   return std::filesystem::absolute(path);

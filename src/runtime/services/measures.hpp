@@ -231,6 +231,8 @@ struct system_measures {
   loss_log actor_failures;
   locked<std::weak_ptr<void>> observer;
   std::atomic<bool> is_ready_without_observer = false;  // a node with `storage` has started
+  // The node needs other nodes or a store to become a member, and is none now.
+  std::atomic<bool> awaits_cluster = false;
 
   // The journal with the number `n` is at position `n - 1` of both.
   std::array<std::atomic<const void*>, named_journals_max> named_journals = {};

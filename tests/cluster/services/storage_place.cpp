@@ -1,5 +1,7 @@
 #include "cluster/services/storage_place.hpp"
 
+#include <cerrno>
+#include <climits>
 #include <filesystem>
 #include <mutex>
 #include <string>
@@ -115,12 +117,68 @@ TEST_CASE_FIXTURE(project, "cluster/services/storage_place: data_dir reveals ano
   CHECK(start("sqlite:moved.db").c_str() == Contains("is gone; restore it"));
 }
 
-TEST_CASE("cluster/services/storage_place: the shown URI has no password") {
-  using casty::cluster::uri_without_secrets;
-  CHECK(uri_without_secrets("postgres://me:a@b/c@db:5/bank?password=x") ==
-        "postgresql://db:5/bank");
-  CHECK(uri_without_secrets("postgresql://me:a?b@db/bank") == "postgresql://");
-  CHECK(uri_without_secrets("postgresql://db/bank?password=a@b") == "postgresql://");
+TEST_CASE_FIXTURE(project, "cluster/services/storage_opening: a file is known by its identity") {
+  const Contains opened("has opened its storage");
+  REQUIRE(start("sqlite:other.db").c_str() == opened);
+  fs::remove("state/storage.txt");
+  REQUIRE(start("sqlite:a.db").c_str() == opened);
+  fs::copy_file("a.db", "backup.db");
+
+  CHECK(start("sqlite:backup.db").c_str() == opened);
+  fs::remove("backup.db");
+  CHECK(start("sqlite:other.db").c_str() == Contains("storage has changed"));
+  CHECK(start("sqlite:a.db").c_str() == opened);
+
+  fs::rename("other.db", "a.db");
+  CHECK(start("sqlite:a.db").c_str() == Contains("has another journal"));
+  files.put("a.db", "");
+  CHECK(start("sqlite:a.db").c_str() == Contains("is gone; restore it"));
+}
+
+TEST_CASE_FIXTURE(project, "cluster/services/storage_opening: the record of 0.7 still counts") {
+  const Contains opened("has opened its storage");
+  REQUIRE(start("sqlite:a.db").c_str() == opened);
+  CHECK(files.text_of("state/storage.txt").starts_with('\n'));  // so 0.7 compares nothing
+  fs::copy_file("a.db", "b.db");
+  files.put("state/storage.txt", "sqlite:" + fs::absolute("a.db").string() + '\n');
+
+  CHECK(start("sqlite:b.db").c_str() == Contains("storage has changed"));
+  CHECK(start("sqlite:a.db").c_str() == opened);
+}
+
+// Root has the right to each folder, so a link to itself makes a lookup fail.
+TEST_CASE_FIXTURE(project,
+                  "cluster/services/storage_place: a failed lookup is not a missing file") {
+  const Contains failed(std::generic_category().message(ELOOP).c_str());
+  fs::create_directory("volume");
+  REQUIRE(start("sqlite:volume/a.db").c_str() == Contains("has opened its storage"));
+
+  SUBCASE("of the record") {
+    fs::remove("state/storage.txt");
+    fs::create_symlink("storage.txt", "state/storage.txt");
+  }
+  SUBCASE("of the former file") {
+    fs::rename("volume/a.db", "b.db");
+    fs::remove("volume");
+    fs::create_symlink("volume", "volume");
+  }
+
+  CHECK(start("sqlite:b.db").c_str() == failed);
+}
+
+TEST_CASE_FIXTURE(project, "config/load: a failed lookup is not a missing casty.toml") {
+  const std::string name(200, 'x');
+  while (fs::current_path().string().size() + 2 * name.size() < PATH_MAX) {
+    fs::create_directory(name);
+    fs::current_path(name);
+  }
+  // The path of the folder just fits, so only that of the file is too long.
+  while (fs::current_path().string().size() < PATH_MAX - 8) {
+    fs::create_directory("y");
+    fs::current_path("y");
+  }
+
+  CHECK_THROWS_WITH((void)casty::load_config(), Contains("cannot be looked up"));
 }
 
 }  // namespace storage_place_test

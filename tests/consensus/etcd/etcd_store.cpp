@@ -281,6 +281,30 @@ TEST_CASE("consensus/etcd_store: after a failed read, pages are small and then g
   CHECK(store->execute(consensus::read_log{1}).entries.size() == 6);
 }
 
+TEST_CASE("consensus/etcd_store: ca needs no root, and a list in it counts") {
+  const support::certificates made;
+  made.make_ca("root");
+  std::filesystem::create_directory(made.file("issuer"));
+  made.openssl(
+      "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=issuer -keyout "
+      "issuer/ca.key -out issuer/ca.pem -CA root/ca.pem -CAkey root/ca.key");
+  made.make_node("issuer", "server", "--host " + etcd_server::host());
+  const auto files = made.of("issuer", "server");
+  made.put("both.pem", support::folder::text_of(files.ca_file) +
+                           support::folder::text_of(made.file("root/ca.pem")));
+  const etcd_server server(
+      {"--cert-file=" + files.certificate_file, "--key-file=" + files.key_file},
+      {made.file("both.pem"), "", ""});
+  agreed_log_settings settings{.endpoints = {server.url()}, .ca = files.ca_file};
+  CHECK(refusal_of(settings) == "");
+
+  made.revoke("issuer", "server");
+  made.put("with_list.pem", support::folder::text_of(files.ca_file) +
+                                support::folder::text_of(made.file("issuer/ca.crl")));
+  settings.ca = made.file("with_list.pem");
+  CHECK(has(refusal_of(settings), "certificate revoked"));
+}
+
 TEST_CASE("consensus/etcd_store: TLS checks the server, and presents the client's certificate") {
   const support::certificates made;
   made.make_ca("ca");

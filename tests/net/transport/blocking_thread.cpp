@@ -19,7 +19,7 @@ TEST_CASE(
   std::vector<std::string> done;
   std::vector<std::thread::id> threads(2);
   {
-    casty::net::blocking_thread thread(network);
+    casty::net::blocking_thread thread(network, "casty-test");
     for (int each = 0; each < 2; ++each) {
       thread.run([&threads, each] { threads[each] = std::this_thread::get_id(); },
                  [&, each] {
@@ -43,7 +43,7 @@ TEST_CASE("net/transport/blocking_thread: with a timeout, its end leaves hung wo
   const auto closed = std::make_shared<std::promise<void>>();
   {
     casty::net::tcp_transport transport;
-    casty::net::blocking_thread thread(transport, casty::duration::milliseconds(10));
+    casty::net::blocking_thread thread(transport, "casty-test", casty::duration::milliseconds(10));
     thread.run([works = disk.get_future().share()] { works.wait(); }, [] {});
     thread.run([closed] { closed->set_value(); }, [] {});
   }

@@ -78,7 +78,8 @@ TEST_CASE("persistence/postgres/layout: storage makes only a new journal concurr
       run_file(db.conninfo, script);
     }
 
-    (void)casty::postgres::open_storage(db.conninfo);
+    casty::postgres::storage_opening opening;
+    (void)casty::postgres::open_storage(db.conninfo, opening);
 
     CHECK(layout_in(db) == (exists ? "2" : "3"));
   }

@@ -60,6 +60,18 @@ TEST_CASE("persistence/postgres/session: it leaves nothing in the sessions of a 
   CHECK(other.run(state) == before);
 }
 
+TEST_CASE("persistence/postgres/session: it notices an emptied journal behind a pooler") {
+  const pgbouncer pooler(database::server(), "transaction");
+  const database db;
+  casty::postgres::storage_opening opening;
+  blocking_journal journal(casty::postgres::open_storage(pooler.route(db.conninfo), opening));
+  REQUIRE(journal.persist("a", 0, entry(1)).detail == "");
+
+  administrator(db.conninfo).run("TRUNCATE casty.entities, casty.writers CASCADE");
+
+  CHECK(has(journal.load("a", 0).status.detail, "has another journal"));
+}
+
 TEST_CASE("persistence/postgres/session: exclusive works only with a pooler of sessions") {
   const pgbouncer transactions(database::server(), "transaction");
   const pgbouncer sessions(database::server(), "session");

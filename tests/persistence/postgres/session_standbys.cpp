@@ -77,13 +77,21 @@ TEST_CASE(
 }
 
 TEST_CASE("persistence/postgres/open_journal: it finds a standby that commits do not wait for") {
-  using casty::postgres::has_only_asynchronous_standbys;
+  const auto has_only_asynchronous_standbys = [](const std::string& conninfo) {
+    casty::postgres::storage_opening opening;
+    (void)casty::postgres::open_storage(conninfo, opening);
+    return opening.has_only_asynchronous_standbys;
+  };
   server_pair servers;
   servers.admin.await_true("count(*) = 1 FROM pg_stat_replication");
   CHECK(has_only_asynchronous_standbys(servers.primary.conninfo()));
+  CHECK(has_only_asynchronous_standbys(servers.standby_first));
 
   servers.replicate_synchronously();
   CHECK_FALSE(has_only_asynchronous_standbys(servers.primary.conninfo()));
+  const std::string with_commits = servers.primary.conninfo() + " options=-csynchronous_commit=";
+  CHECK_FALSE(has_only_asynchronous_standbys(with_commits + "off"));
+  CHECK(has_only_asynchronous_standbys(with_commits + "local"));
 
   const support::postgres_server alone;
   CHECK_FALSE(has_only_asynchronous_standbys(alone.conninfo()));

@@ -65,6 +65,46 @@ TEST_CASE_FIXTURE(storage_file,
   CHECK(journal.load("a", 0).events.size() == 2);
 }
 
+TEST_CASE_FIXTURE(storage_file,
+                  "persistence/sqlite_journal: it outlasts its disk, like a storage") {
+  blocking_journal journal(casty::sqlite_journal(path));
+  REQUIRE_FALSE(journal.persist("a", 0, one_event()).failed());
+
+  failing_writes::begin(EIO);
+  CHECK(journal.persist("a", 1, one_event()).failure == errc::unavailable);
+  failing_writes::end();
+
+  await([&] { return !journal.load("a", 0).status.failed(); });
+  CHECK(journal.persist("a", 1, one_event()).detail == "");
+}
+
+TEST_CASE_FIXTURE(storage_file, "persistence/sqlite_journal: a file behind a new link is private") {
+  namespace fs = std::filesystem;
+  fs::create_symlink("target.db", path);
+
+  const casty::journal journal = casty::sqlite_journal(path);
+
+  for (const char* const name : {"target.db", "target.db-wal"}) {
+    CHECK(fs::status(folder.file(name)).permissions() ==
+          (fs::perms::owner_read | fs::perms::owner_write));
+  }
+}
+
+TEST_CASE("persistence/sqlite_journal: a name that SQLite would not take for a path is refused") {
+  for (const char* const name : {"file:events.db", ":memory:"}) {
+    CHECK_THROWS_WITH((void)casty::sqlite_journal(name), Contains("takes a plain path"));
+    CHECK_FALSE(std::filesystem::exists(name));
+  }
+}
+
+TEST_CASE_FIXTURE(storage_file, "persistence/sqlite/database: a reader refuses a hidden log") {
+  (void)casty::sqlite_journal(path);
+  std::filesystem::create_symlink("events.db-wal", path + "-wal");  // its lookup fails
+
+  CHECK_THROWS_WITH(casty::sqlite::database(path, casty::sqlite::for_reading()),
+                    Contains("events.db-wal"));
+}
+
 TEST_CASE_FIXTURE(storage_file, "persistence/sqlite/node_storage: a used-up quota is a full disk") {
   blocking_journal journal(open());
   REQUIRE_FALSE(journal.persist("a", 0, one_event()).failed());

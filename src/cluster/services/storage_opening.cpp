@@ -1,0 +1,201 @@
+#include "cluster/services/storage_opening.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "cluster/services/node_hosting.hpp"
+#include "cluster/services/storage_place.hpp"
+#include "core/reject_if.hpp"
+#include "persistence/admission.hpp"
+#include "persistence/folders.hpp"
+#include "persistence/journal_identity.hpp"
+#include "persistence/sqlite/node_storage.hpp"
+#include "persistence/streams/stream_store.hpp"
+#include "wire/fixed_name.hpp"
+#ifdef CASTY_HAS_POSTGRES
+#include "persistence/postgres/open_journal.hpp"
+#endif
+
+namespace casty::cluster {
+
+// New fields come last.
+struct identity_note {
+  static constexpr fixed_name stored_name{"casty.identity"};
+
+  std::uint64_t identity = 0;
+};
+
+namespace {
+
+// Compares a journal with the record of the previous start.
+class storage_check {
+ public:
+  storage_check(const storage_request& request, std::string name)
+      : request_(&request),
+        name_(std::move(name)),
+        former_(request.data_dir.empty() ? storage_record() : recorded_storage(request.data_dir)) {}
+
+  [[nodiscard]] const std::string& former_name() const noexcept { return former_.name; }
+  [[nodiscard]] bool had_engine(storage_engine engine) const {
+    return !former_.name.empty() && kind_of_storage(former_.name) == engine;
+  }
+
+  // Returns the identity for a journal that has none. A backup from before the identity gets the
+  // recorded one again, which the other nodes have, too.
+  [[nodiscard]] std::uint64_t accept(const detail::found_journal& found, bool is_same_place) const {
+    const bool is_same = former_.identity == 0 ? is_same_place && found.exists
+                         : found.identity == 0 ? is_same_place && found.has_data
+                                               : found.identity == former_.identity;
+    if (!is_same && !former_.name.empty() && !request_->starts_empty) {
+      refuse(found);
+    }
+    return is_same && former_.identity != 0 ? former_.identity : detail::new_journal_identity();
+  }
+
+  void record(std::uint64_t identity, const logger& log) const {
+    log.info("the node has opened its storage", {{"storage", name_}});
+    // A database that cannot be written gets no identity.
+    const bool keeps_former = identity == 0 && name_ == former_.name;
+    const storage_record present{name_, keeps_former ? former_.identity : identity};
+    if (!request_->data_dir.empty() && present != former_) {
+      try {
+        record_storage(request_->data_dir, present);
+      } catch (const error& failed) {
+        // A node must start on a full disk. The former record still protects the same journal.
+        if (former_.name.empty() || request_->starts_empty) {
+          throw;
+        }
+        log.warning("the record of the storage stays as it was", {{"reason", failed.what()}});
+      }
+    }
+  }
+
+ private:
+  [[noreturn]] void refuse(const detail::found_journal& found) const {
+    const std::string problem =
+        former_.name != name_
+            ? "storage has changed from " + former_.name + " to " + name_ +
+                  "; restore the former value, or move the data with casty cluster export and "
+                  "import"
+            : "the storage " + name_ + (found.has_data ? " has another journal" : " is empty") +
+                  ", but this node has used it before; restore its journal from a backup";
+    throw error(errc::bad_argument,
+                problem +
+                    "; if the new storage has the data, delete storage.txt in the data_dir '" +
+                    request_->data_dir + "'; to begin empty, empty that folder on all nodes");
+  }
+
+  const storage_request* request_;
+  std::string name_;
+  storage_record former_;
+};
+
+journal open_memory(const storage_request& request, const logger& log) {
+  const storage_check check(request, "memory");
+  (void)check.accept({.exists = true}, check.had_engine(storage_engine::memory));
+  check.record(0, log);
+  return in_memory_journal();
+}
+
+// Two paths are one place if they lead to the same file, or if that file was moved. A default
+// `data_dir` may have been copied together with its file.
+bool is_same_file(const storage_check& check, const std::string& file,
+                  const std::string& data_dir) {
+  if (!check.had_engine(storage_engine::sqlite)) {
+    return false;
+  }
+  const std::string former = sqlite_path_of(check.former_name());
+  return data_dir == default_data_dir_of(file) || !detail::path_exists(former) ||
+         os::identity_of(former.c_str()) == os::identity_of(file.c_str());
+}
+
+// The note is durable before any data. A file lacks it after a crash before that, after the repair
+// of damage, or if it is the backup of an earlier release. Then its place decides.
+journal open_file(const storage_request& request, storage_findings& findings, const logger& log) {
+  const std::string file = checked_sqlite_path(request.place, request.config_file);
+  const std::string name = "sqlite:" + file;
+  const storage_check check(request, name);
+  const bool has_file = sqlite::has_content(file, log);
+  const bool is_gone = !has_file && check.former_name() == name;
+  reject_if(is_gone && !request.has_seeds, "the file of " + name +
+                                               " is gone; restore it, or delete the data_dir '" +
+                                               request.data_dir + "' to begin empty");
+  if (!has_file && !is_gone) {
+    (void)check.accept({}, false);
+  }
+  const bool is_same_place = is_gone || (has_file && is_same_file(check, file, request.data_dir));
+
+  check_folder_of_storage(file);
+  journal opened = sqlite::open_storage(file, log);
+  streams::stream_source& source = *detail::journal_access::streams_of(opened);
+  const std::string note_name(identity_note::stored_name.text);
+  const std::optional<stored_value> note = source.note(note_name);
+  const std::uint64_t stored =
+      note ? wire::decode_stored<identity_note>(note->type.label(), note->bytes).identity : 0;
+  const std::uint64_t offered =
+      check.accept({.exists = true, .has_data = true, .identity = stored}, is_same_place);
+  if (stored == 0) {
+    source.save_note(note_name, stored_value::of(identity_note{offered}));
+  }
+  check.record(stored == 0 ? offered : stored, log);
+  findings.watch_file(file, log);
+  if (is_gone) {
+    log.warning(
+        "the file of storage is gone, while data_dir has stayed; the node begins with an empty "
+        "file, and only replicas on other nodes can fill it",
+        {{"storage", name}, {"data_dir", request.data_dir}});
+  }
+  return opened;
+}
+
+#ifdef CASTY_HAS_POSTGRES
+// Release 0.7 has recorded a URI without its user, and without its parameters.
+bool is_record_of_uri(const std::string& recorded, std::string_view uri) {
+  constexpr std::string_view scheme = "postgresql://";
+  uri.remove_prefix(std::min(uri.find("://") + 3, uri.size()));
+  if (const auto user_end = uri.rfind('@'); user_end != std::string_view::npos) {
+    uri.remove_prefix(uri.find('?') < user_end ? uri.size() : user_end + 1);
+  }
+  return recorded.starts_with(scheme) &&
+         recorded.substr(scheme.size()) == uri.substr(0, uri.find('?'));
+}
+
+journal open_database(const storage_request& request, storage_findings& findings,
+                      const logger& log) {
+  const std::string name = postgres::name_of_database(request.place);
+  const storage_check check(request, name);
+  const bool is_same_place = check.had_engine(storage_engine::postgres) &&
+                             (is_record_of_uri(check.former_name(), request.place) ||
+                              postgres::may_be_same_database(check.former_name(), name));
+  postgres::storage_opening opening{
+      [&](const detail::found_journal& found) { return check.accept(found, is_same_place); }};
+  journal opened = postgres::open_storage(request.place, opening);
+  check.record(opening.identity, log);
+  if (opening.has_only_asynchronous_standbys) {
+    findings.note_asynchronous_standby(log);
+  }
+  return opened;
+}
+#else
+journal open_database(const storage_request& /*request*/, storage_findings& /*findings*/,
+                      const logger& /*log*/) {
+  throw error(errc::bad_argument,
+              "this casty was built without PostgreSQL; install libpq, and build it again");
+}
+#endif
+
+}  // namespace
+
+journal open_real_storage(const storage_request& request, storage_findings& findings,
+                          const logger& log) {
+  if (request.engine == storage_engine::memory) {
+    return open_memory(request, log);
+  }
+  return request.engine == storage_engine::sqlite ? open_file(request, findings, log)
+                                                  : open_database(request, findings, log);
+}
+
+}  // namespace casty::cluster

@@ -1,0 +1,74 @@
+#include "net/transport/tls_trust.hpp"
+
+#include <memory>
+
+#include <openssl/err.h>
+#include <openssl/x509.h>
+
+namespace casty::net {
+
+namespace {
+
+// Two authorities can have the same name, so the signature decides. The issuer of a trusted
+// certificate may be unknown. Then the name must do: the operator has put the list into the file.
+bool revokes(X509_CRL* list, const X509* certificate, const X509* issuer) noexcept {
+  X509_REVOKED* entry = nullptr;
+  constexpr int is_listed = 1;  // 2 stands for an entry of a delta that ends a hold
+  return X509_CRL_get0_by_serial(list, &entry, X509_get0_serialNumber(certificate)) == is_listed &&
+         (issuer == nullptr || X509_CRL_verify(list, X509_get0_pubkey(issuer)) == 1);
+}
+
+bool is_revoked(X509_STORE_CTX* verification, const X509* certificate,
+                const X509* issuer) noexcept {
+  STACK_OF(X509_CRL)* const lists =
+      X509_STORE_CTX_get1_crls(verification, X509_get_issuer_name(certificate));
+  bool is_listed = false;
+  for (int at = 0; at < sk_X509_CRL_num(lists) && !is_listed; ++at) {
+    is_listed = revokes(sk_X509_CRL_value(lists, at), certificate, issuer);
+  }
+  sk_X509_CRL_pop_free(lists, X509_CRL_free);
+  return is_listed;
+}
+
+// A chain ends at its first trusted certificate, although the store may have the issuers of that
+// one, too. Authorities can sign each other, so the number of steps has a limit.
+bool is_anchor_revoked(X509_STORE_CTX* verification, X509* anchor, int steps_left) noexcept {
+  if (X509_self_signed(anchor, 0) == 1) {
+    return is_revoked(verification, anchor, anchor);
+  }
+  X509* found = nullptr;
+  const bool has_issuer = X509_STORE_CTX_get1_issuer(&found, verification, anchor) == 1;
+  const std::unique_ptr<X509, decltype(&X509_free)> issuer(has_issuer ? found : nullptr,
+                                                           &X509_free);
+  return is_revoked(verification, anchor, issuer.get()) ||
+         (has_issuer && steps_left != 0 &&
+          is_anchor_revoked(verification, issuer.get(), steps_left - 1));
+}
+
+}  // namespace
+
+void trust_each_certificate(X509_STORE& store) noexcept {
+  X509_STORE_set_flags(&store, X509_V_FLAG_PARTIAL_CHAIN);
+}
+
+// OpenSSL reports the success for each certificate of the chain, after its signature.
+int refuse_revoked(int is_good, X509_STORE_CTX* verification) noexcept {
+  if (is_good == 0) {
+    return 0;
+  }
+  const STACK_OF(X509)* const chain = X509_STORE_CTX_get0_chain(verification);
+  const int depth = X509_STORE_CTX_get_error_depth(verification);
+  X509* const certificate = sk_X509_value(chain, depth);
+  ERR_set_mark();
+  constexpr int steps_max = 16;
+  const bool fails = depth + 1 < sk_X509_num(chain)
+                         ? is_revoked(verification, certificate, sk_X509_value(chain, depth + 1))
+                         : is_anchor_revoked(verification, certificate, steps_max);
+  ERR_pop_to_mark();
+  if (fails) {
+    X509_STORE_CTX_set_error(verification, X509_V_ERR_CERT_REVOKED);
+  }
+  return fails ? 0 : 1;
+}
+
+}  // namespace casty::net
