@@ -6,8 +6,8 @@
 #include <string>
 
 #include "casty/sharding/detail/request_route.hpp"
+#include "core/hex_text.hpp"
 #include "http/problems.hpp"
-#include "wire/json_scalars.hpp"
 
 namespace casty::http {
 
@@ -124,7 +124,7 @@ detail::request_key key_of_user(const detail::request_key& key, std::string_view
   const detail::request_key user_hash = detail::key_of_caller(user);
   std::string text = "\n";
   for (const std::uint64_t each : {user_hash.high, user_hash.low, key.high, key.low}) {
-    text += wire::hex_of_number(each);
+    text += detail::hex_of_number(each);
   }
   return detail::key_of_caller(text);
 }

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "casty/sharding/detail/request_route.hpp"
-#include "wire/json_scalars.hpp"
+#include "core/hex_text.hpp"
 
 namespace casty::http {
 
@@ -30,7 +30,7 @@ bool lists_tag(std::string_view list, std::string_view tag, weak_tags rule) {
 response conditional_response(response success, const preconditions& conditions,
                               std::string_view varying_header) {
   const byte_view json = std::as_bytes(std::span(success.body));
-  const std::string tag = '"' + wire::hex_of_number(detail::hash_of_fields(json)) + '"';
+  const std::string tag = '"' + detail::hex_of_number(detail::hash_of_fields(json)) + '"';
   if (!conditions.if_match.empty() && !lists_tag(conditions.if_match, tag, weak_tags::differ)) {
     return response_of({412, "precondition_failed", "If-Match does not list the reply's ETag"});
   }

@@ -6,6 +6,7 @@
 #include "core/check.hpp"
 #include "core/errc_traits.hpp"
 #include "core/error_detail.hpp"
+#include "runtime/services/system_services.hpp"
 #include "wire/json_scalars.hpp"
 
 namespace casty::http {
@@ -92,6 +93,9 @@ problem problem_of_ask(const error& failed, ask_kind kind) {
 
 std::optional<problem> refusal_before_ask(const detail::system_services* system) {
   const errc refusal = detail::refusal_at_once(system);
+  if (refusal == errc{} && system->measures.awaits_cluster) {
+    return problem{503, to_string(errc::unavailable), "this node has not joined its cluster"};
+  }
   if (refusal == errc{}) {
     return std::nullopt;
   }

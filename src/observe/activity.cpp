@@ -103,18 +103,34 @@ std::string messages_json(const interval& span) {
   });
 }
 
-// Performers that wait for their service would hide the actors that are busy.
+// Performers that wait for their service would hide the actors that are busy. A shard actor also
+// passes messages on to other nodes, so its name would suggest that its shard is here.
 std::string actors_json(detail::worker_pool& system, std::int64_t now) {
-  auto ranking = system.measures.busiest.read(now);
-  std::erase_if(ranking.items, [](const auto& each) {
-    return is_attempt_of_call(detail::name_of_label(each.key.message));
-  });
-  return json_array(at_most(ranked_max, ranking.items), [&](const auto& each) {
-    const auto& [sampled, time] = each;
-    const double load = std::min(static_cast<double>(time) / 1e9 / ranking.seconds, 1.0);
-    return json_object({{"shown_path", json_string(shown_path_of(system, sampled.actor))},
-                        {"message", json_string(detail::name_of_label(sampled.message))},
-                        {"load", json_number(load)}});
+  struct busy_row {
+    std::string path;
+    std::string_view message;
+    double seconds;
+  };
+  constexpr std::string_view routing = "(routing to entities)";
+  const auto ranking = system.measures.busiest.read(now);
+  std::vector<busy_row> rows;
+  for (const auto& [sampled, time] : ranking.items) {
+    const std::string_view message = detail::name_of_label(sampled.message);
+    const double seconds = static_cast<double>(time) / 1e9;
+    const bool is_routed = message.starts_with("routed<");
+    const auto same = std::ranges::find(rows, message, &busy_row::message);
+    if (is_routed && same != rows.end()) {
+      same->seconds += seconds;
+    } else if (!is_attempt_of_call(message) && (is_routed || rows.size() < ranked_max)) {
+      rows.push_back({is_routed ? std::string(routing) : shown_path_of(system, sampled.actor),
+                      message, seconds});
+    }
+  }
+  std::ranges::stable_sort(rows, std::greater(), &busy_row::seconds);
+  return json_array(at_most(ranked_max, rows), [&](const busy_row& each) {
+    return json_object({{"shown_path", json_string(each.path)},
+                        {"message", json_string(each.message)},
+                        {"load", json_number(std::min(each.seconds / ranking.seconds, 1.0))}});
   });
 }
 

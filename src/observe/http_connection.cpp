@@ -20,7 +20,9 @@ namespace beast = boost::beast::http;
 using boost::system::error_code;
 using stage = connection_host::stage;
 
-constexpr std::int64_t idle_ticks_max = 60 * ticks_a_second;
+// A load balancer that reuses a connection just as it closes replies with 502. So the balancer must
+// close first, and Google's keeps a connection for 600 s.
+constexpr std::int64_t idle_ticks_max = 620 * ticks_a_second;
 constexpr std::int64_t heartbeat_ticks = 15 * ticks_a_second;
 constexpr std::uint32_t head_bytes_max = 8192;
 constexpr std::size_t read_bytes = 8192;

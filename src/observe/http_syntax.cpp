@@ -2,8 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdio>
-#include <ctime>
 #include <utility>
 
 #include <boost/beast/core/string.hpp>
@@ -98,15 +96,7 @@ std::optional<http_refusal> read_head(const beast::request_header<>& header,
 }
 
 std::string http_date(duration wall_time) {
-  constexpr std::array days = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
-  constexpr std::array months = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
-                                 "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-  const std::tm parts = detail::utc_parts(wall_time.count() / 1'000'000'000).value_or(std::tm());
-  std::array<char, 96> text = {};
-  (void)std::snprintf(text.data(), text.size(), "%s, %02d %s %04d %02d:%02d:%02d GMT",
-                      days.at(parts.tm_wday), parts.tm_mday, months.at(parts.tm_mon),
-                      parts.tm_year + 1900, parts.tm_hour, parts.tm_min, parts.tm_sec);
-  return text.data();
+  return detail::utc_text(wall_time.count() / 1'000'000'000, "{:%a, %d %b %Y %T} GMT");
 }
 
 std::string response_text(const http_response& response, response_framing framing,

@@ -222,6 +222,7 @@ std::string inspector::entity(const std::string& type, const std::string& id) {
                       {"owner", place->owner.empty() ? "null" : json_string(place->owner)},
                       {"is_local", json_bool(place->is_local)},
                       {"obstacle", json_string(place->obstacle)},
+                      {"page", json_string(place->page)},
                       {"actor", found.rows.empty() ? "null" : observe::json_of(found.rows.front())},
                       {"is_complete", json_bool(found.is_complete)}});
 }

@@ -29,7 +29,8 @@ struct node_report {
 struct entity_place {
   std::string owner = {};  // its address; empty: none
   bool is_local = false;
-  std::string obstacle = {};  // why entities of the type may not reply
+  std::string obstacle = {};  // why the entity may not reply
+  std::string page = {};      // HOST:PORT of the owner's inspector; empty: none can be reached
 };
 
 /// The functions wait for the thread of the network, but only for a limited time.
@@ -40,6 +41,8 @@ class node_source : public detail::metric_source {
   /// False for a node that only does remoting, or has ended.
   [[nodiscard]] virtual bool has_cluster() = 0;
   [[nodiscard]] virtual std::shared_ptr<const node_report> report() = 0;
+  /// The inspector page listens there. It does not wait.
+  virtual void announce_page(const std::string& host, std::uint16_t port) = 0;
 
   // These throw `query_failure`.
 

@@ -100,6 +100,9 @@ std::shared_ptr<http_server> station::serve_http(const observer_options& options
   if (is_configured) {
     configured_http_ = server;
   }
+  if (const std::shared_ptr<node_source> node = views_.member()) {
+    node->announce_page(rules.address(), server->port());
+  }
   views_.system().log().info("the observer serves HTTP",
                              {{"host", rules.address()}, {"port", server->port()}});
   return server;

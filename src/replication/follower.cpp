@@ -57,6 +57,7 @@ void follower::receive(const appended& ack, std::uint64_t primary_end) {
     return;
   }
   acknowledged_ = ack.end;
+  known_end_ = ack.end;
   silent_ticks_ = 0;
   round_ticks_ = 0;
   for (; !page_ends_.empty() && page_ends_.front() <= ack.end; page_ends_.pop_front()) {

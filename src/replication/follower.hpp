@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 
 #include "replication/stream_context.hpp"
 #include "replication/stream_tail.hpp"
@@ -32,6 +33,8 @@ class follower {
   [[nodiscard]] std::uint64_t round() const noexcept { return round_; }
   /// The copy is durable up to this index.
   [[nodiscard]] std::uint64_t acknowledged() const noexcept { return acknowledged_; }
+  /// The same, from the last reply in any round. Empty if the copy has never replied.
+  [[nodiscard]] std::optional<std::uint64_t> last_known_end() const noexcept { return known_end_; }
   /// Whether a record needs this copy to be confirmed.
   [[nodiscard]] bool is_awaited() const noexcept { return is_required_ || is_joining_; }
   [[nodiscard]] bool is_streaming() const noexcept { return step_ == step::streaming; }
@@ -84,6 +87,7 @@ class follower {
   member_id member_;
   bool is_required_ = false;
   bool is_needed_ = false;
+  std::optional<std::uint64_t> known_end_;
 
   // Of the current round.
   std::uint64_t round_ = 0;

@@ -390,8 +390,9 @@ cluster::shard_report primary::report() const {
     current.waits_for = "the primary begins its epoch";
   }
   for (const auto& [store, copy] : followers_) {
-    if (!copy.is_streaming() || copy.is_lagging()) {
-      current.lag[store] = tail_.end() - copy.acknowledged();
+    const std::uint64_t known_end = copy.last_known_end().value_or(tail_.end());
+    if ((!copy.is_streaming() || copy.is_lagging()) && known_end < tail_.end()) {
+      current.lag[store] = tail_.end() - known_end;
     }
   }
   return current;

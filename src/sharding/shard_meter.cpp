@@ -36,10 +36,10 @@ void shard_meter::choose_sample() noexcept {
   until_sample_ = 1 + (random_ >> 16U) % (2 * detail::entity_meter::sampling_interval - 1);
 }
 
-void shard_meter::sample(const std::string& id) {
+void shard_meter::sample(const std::string& id, bool is_owner) {
   choose_sample();
   const detail::worker& worker = *detail::worker::current();
-  if (worker.system.measures.is_observed.load(std::memory_order_relaxed)) {
+  if (is_owner && worker.system.measures.is_observed.load(std::memory_order_relaxed)) {
     of_type_->busiest.add(worker.now, id, detail::entity_meter::sampling_interval);
   }
 }

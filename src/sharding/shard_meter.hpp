@@ -21,14 +21,10 @@ class shard_meter {
   shard_meter& operator=(const shard_meter&) = delete;
   ~shard_meter();
 
-  /// True if the message is in the sample.
-  [[nodiscard]] bool count_message(const std::string& id) {
-    if (--until_sample_ == 0) [[unlikely]] {
-      sample(id);
-      return true;
-    }
-    return false;
-  }
+  /// Call it for each message. If it returns true, `sample` must follow.
+  [[nodiscard]] bool is_sampled() noexcept { return --until_sample_ == 0; }
+  /// A message that only passes through counts on the node that owns the shard.
+  void sample(const std::string& id, bool is_owner);
   void entity_started() noexcept;
   void entity_ended() noexcept;
   /// Logs a queue whose size has doubled.
@@ -42,7 +38,6 @@ class shard_meter {
   static constexpr std::size_t logged_queue_min = 1000;
 
   void choose_sample() noexcept;
-  void sample(const std::string& id);
   void change_waiting(std::size_t messages);
 
   std::shared_ptr<detail::entity_meter> of_type_;

@@ -74,7 +74,14 @@ class shard_runner final : public shard_host {
   void call_after(std::string_view key, duration delay, std::function<void()> call);
   /// Whether each ask needs a carrier, with which its entity or its mailbox can refuse it.
   [[nodiscard]] bool carries_asks() const noexcept { return carries_asks_; }
-  [[nodiscard]] shard_meter& meter() noexcept { return meter_; }
+  /// True if the message is in the sample.
+  [[nodiscard]] bool count_message(const std::string& id) {
+    if (meter_.is_sampled()) [[unlikely]] {
+      meter_.sample(id, shard_.is_owner());
+      return true;
+    }
+    return false;
+  }
   /// Call it after each event that may change the queues of the shard.
   void measure() { meter_.set_waiting(shard_.waiting()); }
   /// Call it after each event from this node.

@@ -2,7 +2,13 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 
+#include <spdlog/fmt/fmt.h>
+#include <boost/beast/core/detail/base64.hpp>
+
+#include "core/hex_text.hpp"
+#include "core/utc_time.hpp"
 #include "core/utf8.hpp"
 #include "wire/json_lexer.hpp"
 
@@ -10,15 +16,10 @@ namespace casty::wire {
 
 namespace {
 
-constexpr std::string_view base64_digits =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+namespace base64 = boost::beast::detail::base64;
+
 constexpr std::int64_t nanoseconds_a_second = 1'000'000'000;
 constexpr std::int64_t nanoseconds_a_day = 86'400 * nanoseconds_a_second;
-
-std::string padded(std::int64_t number, std::size_t width) {
-  const std::string digits = std::to_string(number);
-  return std::string(width - digits.size(), '0') + digits;
-}
 
 // '0' stands for any digit.
 bool has_pattern(std::string_view text, std::string_view pattern) {
@@ -80,10 +81,7 @@ void append_json_text(std::string& to, std::string_view text) {
     } else if (code == '\n' || code == '"' || code == '\\') {
       to += {'\\', code == '\n' ? 'n' : text.front()};
     } else if (casty::detail::is_control(code)) {
-      to += "\\u";
-      for (const unsigned shift : {12U, 8U, 4U, 0U}) {
-        to += "0123456789abcdef"[(code >> shift) & 15U];
-      }
+      to += fmt::format("\\u{:04x}", code);
     } else {
       to += text.substr(0, length);
     }
@@ -100,58 +98,27 @@ std::string in_quotes(std::string_view text) {
 
 std::string hex_of(byte_view bytes) {
   std::string text;
-  for (const std::byte each : bytes) {
-    const auto byte = std::to_integer<unsigned>(each);
-    text += {"0123456789abcdef"[byte >> 4U], "0123456789abcdef"[byte & 15U]};
-  }
-  return text;
-}
-
-std::string hex_of_number(std::uint64_t number) {
-  std::string text;
-  for (int shift = 60; shift >= 0; shift -= 4) {
-    text += "0123456789abcdef"[(number >> shift) & 15U];
-  }
+  casty::detail::append_hex(text, {reinterpret_cast<const char*>(bytes.data()), bytes.size()});
   return text;
 }
 
 std::string base64_of(std::string_view bytes) {
-  std::string text;
-  unsigned bits = 0;
-  unsigned count = 0;
-  for (const char each : bytes) {
-    bits = (bits << 8U) | static_cast<unsigned char>(each);
-    for (count += 8; count >= 6; count -= 6) {
-      text += base64_digits[(bits >> (count - 6)) & 63U];
-    }
-  }
-  if (count != 0) {
-    text += base64_digits[(bits << (6 - count)) & 63U];
-  }
-  return text + std::string((4 - (text.size() % 4)) % 4, '=');
+  std::string text(base64::encoded_size(bytes.size()), '\0');
+  base64::encode(text.data(), bytes.data(), bytes.size());
+  return text;
 }
 
+// The decoder stops at the first mistake, and accepts a text without its padding.
 std::optional<std::string> bytes_in_base64(std::string_view text) {
-  std::string bytes;
-  unsigned bits = 0;
-  unsigned count = 0;
-  for (const char each : text.substr(0, text.find('='))) {
-    bits = (bits << 6U) | static_cast<unsigned>(base64_digits.find(each) & 63U);
-    if (count += 6; count >= 8) {
-      count -= 8;
-      bytes += static_cast<char>(bits >> count);
-    }
-  }
-  return base64_of(bytes) == text ? std::optional(bytes) : std::nullopt;
+  std::string bytes(text.size(), '\0');
+  bytes.resize(base64::decode(bytes.data(), text.data(), text.size()).first);
+  return base64_of(bytes) == text ? std::optional(std::move(bytes)) : std::nullopt;
 }
 
 std::optional<std::string> date_text(std::chrono::year_month_day date) {
-  const int year = static_cast<int>(date.year());
-  if (!date.ok() || year < 0 || year > 9999) {
-    return std::nullopt;
-  }
-  return padded(year, 4) + '-' + padded(static_cast<unsigned>(date.month()), 2) + '-' +
-         padded(static_cast<unsigned>(date.day()), 2);
+  const std::chrono::seconds midnight = std::chrono::sys_days(date).time_since_epoch();
+  std::string text = date.ok() ? casty::detail::utc_text(midnight.count(), "{:%F}") : "";
+  return text.empty() ? std::nullopt : std::optional(std::move(text));
 }
 
 std::optional<std::chrono::year_month_day> date_in(std::string_view text) {
@@ -164,20 +131,17 @@ std::optional<std::chrono::year_month_day> date_in(std::string_view text) {
 }
 
 std::optional<std::string> time_text(wide_integer nanoseconds) {
-  constexpr std::int64_t days_max = 3'000'000;  // above the year 9999
   const auto rest = static_cast<std::int64_t>(
-      ((nanoseconds % nanoseconds_a_day) + nanoseconds_a_day) % nanoseconds_a_day);
-  const auto days = static_cast<std::int32_t>(
-      std::clamp<wide_integer>((nanoseconds - rest) / nanoseconds_a_day, -days_max, days_max));
-  const std::optional<std::string> date = date_text(std::chrono::sys_days(std::chrono::days(days)));
-  if (!date) {
+      ((nanoseconds % nanoseconds_a_second) + nanoseconds_a_second) % nanoseconds_a_second);
+  const auto seconds = static_cast<std::int64_t>(
+      std::clamp<wide_integer>((nanoseconds - rest) / nanoseconds_a_second, INT64_MIN, INT64_MAX));
+  const std::string text = casty::detail::utc_text(seconds, "{:%FT%T}");
+  if (text.empty()) {
     return std::nullopt;
   }
-  const std::int64_t seconds = rest / nanoseconds_a_second;
-  std::string fraction = '.' + padded(rest % nanoseconds_a_second, 9);
+  std::string fraction = fmt::format(".{:09}", rest);
   fraction.resize(fraction.find_last_not_of(".0") + 1);
-  return *date + 'T' + padded(seconds / 3600, 2) + ':' + padded(seconds / 60 % 60, 2) + ':' +
-         padded(seconds % 60, 2) + fraction + 'Z';
+  return text + fraction + 'Z';
 }
 
 wide_integer time_in(std::string_view text) {

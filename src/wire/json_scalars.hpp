@@ -22,8 +22,6 @@ void append_json_text(std::string& to, std::string_view text);
 
 /// Two digits for each byte, in lower case.
 [[nodiscard]] std::string hex_of(byte_view bytes);
-/// Sixteen digits, in lower case.
-[[nodiscard]] std::string hex_of_number(std::uint64_t number);
 [[nodiscard]] std::string base64_of(std::string_view bytes);
 /// Nothing unless the text is exactly as `base64_of` writes it.
 [[nodiscard]] std::optional<std::string> bytes_in_base64(std::string_view text);

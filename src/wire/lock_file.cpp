@@ -7,6 +7,7 @@
 #include <set>
 
 #include "casty/core/error.hpp"
+#include "core/hex_text.hpp"
 #include "wire/json_scalars.hpp"
 #include "wire/lock_json.hpp"
 #include "wire/lock_names.hpp"
@@ -24,7 +25,7 @@ constexpr std::string_view protocol_suffix = " @ sent";
 constexpr std::size_t fingerprint_digits = 16;
 
 std::string fingerprint_text_of(std::string_view description) {
-  return hex_of_number(fingerprint_of_text(description));
+  return casty::detail::hex_of_number(fingerprint_of_text(description));
 }
 
 std::string_view without_outer_spaces(std::string_view line) noexcept {

@@ -210,6 +210,16 @@ class Requests(Case):
         headers = {**foreign, "Authorization": "Bearer 0123456789abcdef"}
         self.assertEqual(api.call("/accounts/a/Deposit", {"cents": 1}, headers=headers), (200, "1"))
 
+    def test_a_node_that_has_not_joined_refuses_at_once(self):
+        first = self.start(name="0", settings=settings_of(self.host, 0, count=2))
+
+        reply = first.call("/accounts/a/Deposit", {"cents": 1}, "k")
+
+        self.assert_problem(reply, 503, detail="this node has not joined its cluster")
+        self.assertEqual(first.headers["Retry-After"], "1")
+        self.start(name="1", settings=settings_of(self.host, 1, count=2))
+        wait_until("it serves", lambda: first.call("/accounts/a/Deposit", {"cents": 1}, "k")[0] == 200)
+
     def test_a_termination_answers_each_open_request(self):
         api = self.start()
         self.assertEqual(api.call("/waiters/a/Wait", {"span": 0}), (200, True))

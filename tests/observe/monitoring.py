@@ -161,11 +161,110 @@ class Page(Troubles, ObserverTest):
         node.run("repair")
         self.eventually(lambda: "deliveries" not in self.shows("Entities of"))
 
+    def test_dead_members_and_their_copies_are_not_shown_as_healthy(self):
+        survivor, dead = self.survivor_of_three()
+        self.browser.get(survivor.url + "#cluster")
+
+        text = self.shows(*(f"{each}\tunreachable" for each in dead), "unknown\tunreachable")
+        self.assertNotIn("lags", text)
+        self.assertEqual(self.script("document.querySelectorAll('.shards .lost').length"), 48)
+        self.check_layouts("no-leader")
+
+    def test_the_first_rates_are_the_present_ones(self):
+        [node] = self.start_nodes(1)
+        node.run("million", 100_000)
+        self.let_run(node, 3)
+        self.browser.get(node.url)
+
+        self.assertNotIn("Ping", self.shows("Stored events"))
+
+    def test_a_search_is_in_the_address_and_leads_to_the_owner(self):
+        nodes = self.start_nodes(2, workers=1)
+        nodes[0].run("deposit", "a  b")
+        is_first_owner = nodes[0].view("entity", type="accounts", id="a  b")["is_local"]
+        owner, other = nodes if is_first_owner else reversed(nodes)
+        self.browser.get(other.url + "#entities")
+        self.shows("Entities of accounts")
+        self.browser.find_element(By.ID, "id").send_keys("a  b")
+        self.shows("a  b", "The page of that node")
+
+        self.browser.refresh()
+        self.shows("a  b", "The page of that node")
+        self.assertEqual(self.browser.find_element(By.ID, "id").get_attribute("value"), "a  b")
+        self.browser.find_element(By.LINK_TEXT, "The page of that node").click()
+
+        self.shows("a  b", "It runs on this node")
+        self.assertTrue(self.browser.current_url.startswith(owner.url))
+
+    def test_without_a_reply_no_view_stands_for_another(self):
+        [node] = self.start_nodes(1)
+        self.browser.get(node.url + "#entities?type=accounts&id=alice")
+        self.shows("It is in shard")
+        node.kill()
+        self.shows("It is in shard", "are old")
+
+        self.browser.find_element(By.ID, "id").send_keys("2")
+        self.assertNotIn("It is in shard", self.shows("unknown until the node replies"))
+        self.open_view("cluster")
+        self.shows("unknown until the node replies")
+
+    def test_a_phone_shows_the_address_and_the_readiness(self):
+        [node] = self.start_nodes(1)
+        self.browser.get(node.url)
+        self.shows(node.name)
+        phone = {"width": 320, "height": 600, "deviceScaleFactor": 1, "mobile": False}
+        self.browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", phone)
+        self.addCleanup(self.browser.execute_cdp_cmd, "Emulation.clearDeviceMetricsOverride", {})
+
+        self.assertEqual(self.script("program.scrollWidth"), self.script("program.clientWidth"))
+
+    def test_the_data_view_has_each_structure_and_its_holder(self):
+        [node] = self.start_nodes(1)
+        node.run("data", "jobs")
+        self.browser.get(node.url + "#data")
+
+        self.shows("visits\tcounter\t42", "jobs\tqueue\t1", "nightly-report\tlock", node.name)
+
+    def test_an_open_call_has_a_table(self):
+        [node] = self.start_nodes(1)
+        node.run("call", "order 7")
+        self.browser.get(node.url + "#entities")
+
+        self.shows("Calls to the outside", "Charge\torders\t1\t0\t0\torder 7 for")
+        self.check_layouts("calls")
+
+    def test_two_viewers_see_the_same_rate(self):
+        [node] = self.start_nodes(1)
+        node.run("hot", "star")  # 1,000 messages a second
+        windows = [self.browser.current_window_handle]
+        self.browser.get(node.url)
+        self.browser.switch_to.new_window("window")
+        windows.append(self.browser.current_window_handle)
+        self.browser.get(node.url)
+
+        for each in 3 * windows:
+            self.browser.switch_to.window(each)
+            self.assertNotIn("no reply", self.shows("is hot"))
+            self.eventually(lambda: re.search(r"Ping\t(9\d\d|1,0\d\d)\t", self.shows("Ping")))
+        self.browser.close()
+        self.browser.switch_to.window(windows[0])
+
+    def test_twelve_members_each_have_their_own_look(self):
+        nodes = self.start_nodes(12, workers=1)
+        self.browser.get(nodes[0].url + "#cluster")
+        self.shows(*(each.name for each in nodes))
+
+        looks = "[...document.querySelectorAll('.swatch')].map((each) => getComputedStyle(each).background)"
+        self.assertEqual(len(set(self.script(looks))), 12)
+        self.check_layouts("twelve")
+
     def test_the_token_leaves_the_address(self):
         (self.folder / "token").write_text("0123456789abcdef+/=")
         program = self.start(f'token_file = "{self.folder}/token"')
         self.browser.get(program.url)
-        self.shows("needs a token")
+        self.assertNotIn("refuses", self.shows("needs a token"))
+        self.browser.find_element(By.ID, "token").send_keys("wrong\n")
+        self.shows("The node refuses this token")
         self.browser.get(program.url + "#token=0123456789abcdef+/=")
         self.shows("Nothing is stuck")
         self.assertEqual(self.browser.current_url, program.url)

@@ -86,6 +86,13 @@ class Top(Troubles, ObserverTest):
         program.kill()
         self.await_text(screen, "Nothing is stuck", program.start_again().name)
 
+    def test_the_first_screen_has_the_present_rates(self):
+        [node] = self.start_nodes(1)
+        node.run("million", 100_000)
+        self.let_run(node, 3)
+
+        self.assertNotIn("Ping", self.start_top()())
+
     def test_a_terminal_wraps_between_words(self):
         self.start().run("fail", "größenwahn " * 6 + "é" * 45)
         text = self.await_text(self.start_top(columns=40), "failing:")
@@ -154,6 +161,55 @@ class Top(Troubles, ObserverTest):
         for words in ("top", "tree", "entity", "journal", "journal tail"):
             self.assertIn(f"usage: casty {words.split()[0]}", self.casty(*words.split(), "--help"))
         self.assertEqual(self.casty("cluster", "members", "--version"), self.casty("--version"))
+
+
+class Facts(ObserverTest):
+    """What a node does not know is not shown as a fact, and each count has one owner."""
+
+    def test_a_message_counts_only_on_the_node_of_its_entity(self):
+        nodes = self.start_nodes(2, workers=1)
+        is_first_owner = nodes[0].view("entity", type="agents", id="star")["is_local"]
+        owner, sender = nodes if is_first_owner else reversed(nodes)
+        sender.run("hot", "star")
+
+        self.await_text(lambda: self.casty("top", "--node", owner.name), "'star' of 'agents' is hot")
+        self.assertNotRegex(self.casty("top", "--node", sender.name), r"\bstar\b|/user/agents:")
+
+    def test_equal_copies_of_dead_nodes_do_not_lag(self):
+        survivor, _ = self.survivor_of_three()
+        self.let_run(survivor, 10)
+
+        self.assertNotIn("lags", self.casty("top", "--node", survivor.name))
+        self.assertNotIn("LAG", self.casty("cluster", "shards", "--node", survivor.name))
+        self.assertEqual(survivor.metric("casty_replication_lag_max"), 0)
+
+    def test_dead_nodes_are_unreachable_without_a_leader_too(self):
+        survivor, dead = self.survivor_of_three()
+
+        members = survivor.view("cluster")["members"]
+        self.assertCountEqual([each["address"] for each in members if not each["is_reachable"]], dead)
+        self.assertEqual(self.casty("cluster", "members", "--node", survivor.name).count("no, for"), 2)
+        self.assertIn(f"{dead[0]} (unreachable)", self.casty("cluster", "shards", "--node", survivor.name))
+        self.assertEqual(survivor.metric("casty_cluster_unreachable_members"), 2)
+        self.assertEqual(survivor.metric("casty_replication_copies_in_sync_min"), 1)
+
+    def test_an_entity_has_the_reason_of_its_own_shard(self):
+        survivor, _ = self.survivor_of_three()
+        self.let_run(survivor, 10)
+
+        for number in range(100):
+            place = survivor.view("entity", type="accounts", id=number)
+            self.assertNotRegex(place["obstacle"], r"shard \d+ waits|first shards|unknown")
+            self.assertEqual("owner is unreachable" in place["obstacle"], not place["is_local"])
+            self.assertIn("The cluster has no leader", place["obstacle"])
+
+    def test_a_projection_that_stops_loses_no_message(self):
+        program = self.start()
+        program.run("short-projections")
+        self.eventually(lambda: program.metric("casty_actors_stopped_total") > 20)
+
+        self.assertEqual(program.view("losses")["dead_letters"], [])
+        self.assertEqual(program.metric("casty_dead_letters_total"), 0)
 
 
 class Actors(ObserverTest):

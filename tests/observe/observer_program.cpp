@@ -7,6 +7,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <exception>
@@ -23,6 +24,7 @@
 #include "casty/cluster.hpp"
 #include "casty/config/load.hpp"
 #include "casty/ddata.hpp"
+#include "casty/persistence/calls.hpp"
 #include "casty/persistence/sqlite_journal.hpp"
 #include "observe/query.hpp"
 #include "runtime/system/own_actors.hpp"
@@ -81,6 +83,12 @@ casty::behavior<Trouble> troubled(const caller& call) {
 }
 
 struct Tick {};
+
+struct Charge {
+  using reply = casty::done;
+};
+struct Order : casty::protocol<Tick, casty::answered<Charge>> {};
+constexpr casty::entity_type<Order> orders("orders");
 
 class program {
  public:
@@ -158,6 +166,8 @@ class program {
       }
       system_.stop(account);
       account.tell(Deposit{0, casty::ignored});
+    } else if (command == "short-projections") {
+      repeat(duration::milliseconds(20), [this] { system_.stop(system_.spawn(projection())); });
     } else if (command == "keep-saving") {
       repeat(duration::milliseconds(20),
              [to = system_.spawn(observed::account(text, journal_), text)] {
@@ -202,6 +212,8 @@ class program {
       agents[text].tell(Call{"left"});
     } else if (command == "poison") {
       pay_broken_wallet();
+    } else if (command == "call") {
+      call_silent_bank(text);
     } else if (command == "replicate-in") {
       replicate_in(text);
     } else if (command == "subscribe") {
@@ -220,6 +232,31 @@ class program {
     } else {
       use_data(text);
     }
+  }
+
+  [[nodiscard]] casty::behavior<casty::projection_step> projection() const {
+    return behaviors::project(casty::projection{
+        .journal = casty::journal(journal_),
+        .offset = [] { return std::uint64_t{0}; },
+        .on_event = casty::on_positioned_event<observed::Deposited>(
+            [](const casty::event_position& /*place*/, const observed::Deposited& /*e*/) {})});
+  }
+
+  void call_silent_bank(const std::string& id) {
+    using order_context = casty::entity_context<Order, observed::Deposited>;
+    const auto bank = [](const Charge& /*call*/, const std::string& /*key*/) {
+      std::promise<casty::done> never;
+      return never.get_future().get();
+    };
+    const auto order = behaviors::entity(
+        0,
+        casty::on_event<observed::Deposited>([](int& /*s*/, const observed::Deposited& /*e*/) {}),
+        casty::on_command<Order>(
+            [](order_context& ctx, Tick /*m*/) { ctx.call(Charge{}); },
+            [](order_context& /*ctx*/, const casty::answered<Charge>& /*m*/) {}),
+        casty::perform<Charge>(bank));
+    const casty::entity_options options{.num_shards = 2, .journal = casty::in_memory_journal()};
+    node_->host(orders, order, options)[id].tell(Tick{});
   }
 
   void pay_broken_wallet() {

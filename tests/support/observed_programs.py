@@ -113,6 +113,21 @@ class ObserverTest(unittest.TestCase):
             self.eventually(lambda: is_settled(node))
         return nodes
 
+    def survivor_of_three(self):
+        """The only node that is left of an idle cluster, and the names of the two others."""
+        survivor, *others = self.start_nodes(3, workers=1)
+        for number in range(100):
+            survivor.run("deposit", number)
+        for each in others:
+            each.kill()
+        self.await_text(lambda: json.dumps(survivor.view("cluster")), "lost_majority")
+        return survivor, [each.name for each in others]
+
+    def let_run(self, program, seconds):
+        """Without a look at the overview."""
+        end = program.view("program")["uptime_seconds"] + seconds
+        self.eventually(lambda: program.view("program")["uptime_seconds"] > end)
+
     def casty(self, *words, status=0):
         done = subprocess.run(
             [self.CASTY, *words], env=self.environment, stdin=subprocess.DEVNULL,

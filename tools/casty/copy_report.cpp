@@ -1,8 +1,6 @@
 #include "copy_report.hpp"
 
 #include <algorithm>
-#include <array>
-#include <ctime>
 #include <utility>
 #include <vector>
 
@@ -27,10 +25,20 @@ std::uint64_t count_at(const json::value& from, const char* name) {
 // Null unless the type is replicated.
 const json::object* copies_in(const json::value& type) { return type.at("copies").if_object(); }
 
+// A node of release 0.7 does not tell whether a store is reachable.
+std::string presence_of(const json::value& store) {
+  const json::value* const is_reachable = store.as_object().if_contains("is_reachable");
+  if (!store.at("is_present").as_bool()) {
+    return "absent";
+  }
+  return is_reachable == nullptr || is_reachable->as_bool() ? "present" : "unreachable";
+}
+
 std::string store_name(const json::object& copies, const json::value& id) {
   for (const json::value& each : copies.at("stores").as_array()) {
     if (each.at("id") == id) {
-      return text_at(each, "address") + (each.at("is_present").as_bool() ? "" : " (absent)");
+      const std::string presence = presence_of(each);
+      return text_at(each, "address") + (presence == "present" ? "" : " (" + presence + ')');
     }
   }
   return json::value_to<std::string>(id);
@@ -40,20 +48,16 @@ std::string store_name(const json::object& copies, const json::value& id) {
 // `epoch_at`.
 std::string beginning_of(std::uint64_t history) {
   constexpr std::int64_t year_2020 = 1'577'836'800;
-  const auto parts =
-      casty::detail::utc_parts(year_2020 + static_cast<std::int64_t>(history / 1024));
-  std::array<char, 64> text{};
-  return {text.data(),
-          parts ? std::strftime(text.data(), text.size(), "%F %H:%M UTC", &*parts) : 0};
+  return casty::detail::utc_text(year_2020 + static_cast<std::int64_t>(history / 1024),
+                                 "{:%F %R} UTC");
 }
 
 row store_row(const json::object& /*copies*/, const json::value& store) {
-  const std::string presence = store.at("is_present").as_bool() ? "present" : "absent";
   return {text_at(store, "id"),
           text_at(store, "address"),
           text_at(store, "zone"),
           store.at("is_durable").as_bool() ? "file" : "memory",
-          presence + (store.at("is_draining").as_bool() ? ", draining" : ""),
+          presence_of(store) + (store.at("is_draining").as_bool() ? ", draining" : ""),
           json::serialize(store.at("copies"))};
 }
 

@@ -51,6 +51,17 @@ std::string screen_of(const std::string& text) {
   return screen + "\x1B[J";
 }
 
+// The rates cover the time since the last look of anybody. After a pause, they are not the present
+// ones, so this looks twice. The page has the same rule.
+json::object present_overview(const node_client& program) {
+  json::object overview = program.get("/api/overview");
+  if (overview.at("activity").at("interval_seconds").to_number<double>() > 2) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(600));  // the node reuses it for 0.5 s
+    overview = program.get("/api/overview");
+  }
+  return overview;
+}
+
 // Each look searches for the program, because a restart may change its socket.
 [[noreturn]] void repeat_top(const std::string& wanted, json::object overview) {
   using std::chrono::steady_clock;
@@ -67,7 +78,7 @@ std::string screen_of(const std::string& text) {
     std::this_thread::sleep_for(refresh_interval);
     const std::string name = reason.empty() ? text_at(overview.at("program"), "name") : wanted;
     auto reply = std::async(std::launch::async,
-                            [&name] { return node_client::of_program(name).get("/api/overview"); });
+                            [&name] { return present_overview(node_client::of_program(name)); });
     while (reply.wait_for(late_reply) != std::future_status::ready) {
       show_silence();
     }
@@ -86,15 +97,9 @@ std::string screen_of(const std::string& text) {
 
 }  // namespace
 
-// The rates cover the time since the last look of anybody, so a single print looks twice.
 int show_top(const arguments& asked) {
-  const node_client program = node_client::of_program(asked.node);
-  json::object overview = program.get("/api/overview");
+  const json::object overview = present_overview(node_client::of_program(asked.node));
   if (asked.is_json || asked.is_once || !casty::os::is_output_a_terminal()) {
-    if (overview.at("activity").at("interval_seconds").to_number<double>() > 2) {
-      std::this_thread::sleep_for(refresh_interval);
-      overview = program.get("/api/overview");
-    }
     print(asked.is_json ? json::serialize(overview) + '\n' : top_text(overview));
     return exit_done;
   }

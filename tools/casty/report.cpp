@@ -52,11 +52,13 @@ row member_row(const json::object& member, const std::string& leader, const json
   for (const json::value& each : member.at("roles").as_array()) {
     roles += (roles.empty() ? "" : ",") + json::value_to<std::string>(each);
   }
-  // Only the leader decides who is reachable.
+  // A node of release 0.7 knows who is reachable only while it has a leader.
+  const json::value* const is_known = member.if_contains("is_reachable_known");
   const std::string reachable = !member.at("is_reachable").as_bool()
                                     ? "no, for " + span_text(member.at("is_reachable_seconds"))
-                                : leader.empty() ? "not known"
-                                                 : "yes";
+                                : (is_known == nullptr ? leader.empty() : !is_known->as_bool())
+                                    ? "not known"
+                                    : "yes";
   const std::string address = text(member, "address");
   const std::string version = text(member, "version");
   return {address,

@@ -1,11 +1,9 @@
 #include "work_report.hpp"
 
-#include <array>
 #include <cctype>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <ctime>
 #include <iostream>
 #include <stdexcept>
 #include <string>
@@ -35,10 +33,8 @@ std::string work_field(const boost::json::value& item, const char* name) {
 }
 
 std::string utc_time(std::int64_t milliseconds) {
-  const auto parts = casty::detail::utc_parts(milliseconds / 1000);
-  std::array<char, 32> text{};
-  return parts ? std::string(text.data(), std::strftime(text.data(), text.size(), "%F %T", &*parts))
-               : "-";
+  const std::string text = casty::detail::utc_text(milliseconds / 1000, "{:%F %T}");
+  return text.empty() ? "-" : text;
 }
 
 // The JSON has "unanswered" for an open call, which a reader would mistake for the outcome.

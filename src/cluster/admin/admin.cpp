@@ -11,9 +11,9 @@
 #include "cluster/state/list_text.hpp"
 #include "cluster/state/shard_ranges.hpp"
 #include "core/error_detail.hpp"
+#include "core/hex_text.hpp"
 #include "net/transport/host_and_port.hpp"
 #include "observe/json_text.hpp"
-#include "wire/json_scalars.hpp"
 
 namespace casty::cluster {
 
@@ -81,7 +81,7 @@ std::string_view text_of(member_status status) noexcept {
 
 // The program `casty` prints the first eight digits.
 std::string json_journal_id(std::uint64_t id) {
-  return json_string(wire::hex_of_number(id).substr(0, 8));
+  return json_string(detail::hex_of_number(id).substr(0, 8));
 }
 
 std::string store_text(const std::string& failure) {
@@ -153,13 +153,14 @@ std::string admin::status(duration now) const {
   const std::uint64_t cluster_id = core == nullptr ? 0 : core->cluster_id();
   std::string leader = "null";
   std::vector<std::string> members;
+  const member_contact contact = is_member ? contact_at(now) : member_contact();
   if (is_member) {
     const member* const leading = core->state()->find_log(core->log().leader);
     if (core->has_leader() && leading != nullptr) {
       leader = json_string(leading->node.address);
     }
     for (const auto& [id, each] : core->state()->members()) {
-      members.push_back(describe(now, each));
+      members.push_back(describe(now, each, contact));
     }
   }
   std::vector<std::string> notes;
@@ -201,7 +202,7 @@ std::string admin::status(duration now) const {
        {"members", json_array(members)},
        {"missing", describe_missing(now)},
        {"client_count", std::to_string(is_member ? core->state()->get().clients.rows.size() : 0)},
-       {"shards", json_array(is_member ? describe_shards() : std::vector<std::string>())},
+       {"shards", json_array(is_member ? describe_shards(contact) : std::vector<std::string>())},
        {"notes", json_strings(notes)},
        {"backups", copies_.describe_backups()},
        {"transfer", transfers_.describe_last()},
@@ -209,11 +210,16 @@ std::string admin::status(duration now) const {
        {"waiting", waiting}});
 }
 
-std::string admin::describe(duration now, const member& described) const {
+std::string admin::describe(duration now, const member& described,
+                            const member_contact& contact) const {
   const auto known = observations_.find(described.id);
   const observation seen = known == observations_.end()
                                ? observation{.status_since = now, .reachable_since = now}
                                : known->second;
+  const bool is_reachable = !contact.unreachable.contains(described.id);
+  const duration reachable_since = is_reachable == described.is_reachable
+                                       ? seen.reachable_since
+                                       : driver_.core()->leader_seen_at();
   const bool votes = std::ranges::count(driver_.core()->log().voters, described.node.log_id) != 0;
   return json_object({{"id", std::to_string(described.id)},
                       {"address", json_string(described.node.address)},
@@ -221,13 +227,14 @@ std::string admin::describe(duration now, const member& described) const {
                       {"version", json_string(described.node.version)},
                       {"status", json_string(text_of(described.status))},
                       {"status_seconds", seconds_since(now, seen.status_since)},
-                      {"is_reachable", json_bool(described.is_reachable)},
-                      {"is_reachable_seconds", seconds_since(now, seen.reachable_since)},
+                      {"is_reachable", json_bool(is_reachable)},
+                      {"is_reachable_known", json_bool(!contact.unknown.contains(described.id))},
+                      {"is_reachable_seconds", seconds_since(now, reachable_since)},
                       {"votes", json_bool(votes)}});
 }
 
 // For each type: the shards that the members own, and the moves that the leader requests next.
-std::vector<std::string> admin::describe_shards() const {
+std::vector<std::string> admin::describe_shards(const member_contact& contact) const {
   const cluster_state& state = *driver_.core()->state();
   const shard_strategies* const strategies = &shards_.strategies();
   std::map<member_id, std::vector<shard_move>> moves = plan_moves(state, strategies);
@@ -266,7 +273,7 @@ std::vector<std::string> admin::describe_shards() const {
                      {"is_dormant", json_bool(unused.is_dormant(name))},
                      {"is_replaced", json_bool(is_replaced)},
                      {"hosts", json_array(hosts)},
-                     {"copies", copies_.describe(name)},
+                     {"copies", copies_.describe(name, contact)},
                      {"moves", json_array(describe_moves(state, strategies, name, moves))}}));
   }
   return types;
@@ -391,6 +398,18 @@ std::vector<admin::obstacle> admin::obstacles(duration now) const {
   return found;
 }
 
+bool admin::is_silent(duration now, const std::string& address) const {
+  const auto heard = heard_at_.find(address);
+  return address != settings_.address &&
+         (heard == heard_at_.end() || now - heard->second > silent_after);
+}
+
+// By then, each member that lacks the leader, too, sends heartbeats to all others.
+bool admin::has_lacked_leader(duration now) const {
+  const membership& core = *driver_.core();
+  return now - core.leader_seen_at() > core.heartbeats_to_all_delay() + silent_after;
+}
+
 admin::obstacle admin::missing_leader(duration now) const {
   const membership& core = *driver_.core();
   const std::vector<std::uint64_t>& voters = core.log().voters;
@@ -401,10 +420,8 @@ admin::obstacle admin::missing_leader(duration now) const {
   for (const std::uint64_t voter : voters) {
     const member* const found = core.state()->find_log(voter);
     const std::string address = found == nullptr ? "a former member" : found->node.address;
-    const auto heard = heard_at_.find(address);
     const bool is_lost = std::ranges::find(lost, voter) != lost.end();
-    const bool is_silent = heard == heard_at_.end() || now - heard->second > silent_after;
-    if (is_lost || (address != settings_.address && is_silent)) {
+    if (is_lost || is_silent(now, address)) {
       missing.push_back(address);
       named.push_back(address + (is_lost ? " (has lost its log)" : ""));
     }
@@ -415,8 +432,7 @@ admin::obstacle admin::missing_leader(duration now) const {
         "This node has no contact with a leader. If that lasts, check that the nodes reach each "
         "other at their advertised addresses, and have the same secret."};
   }
-  if (voters.size() - missing.size() >= needed ||
-      now - core.leader_seen_at() <= core.heartbeats_to_all_delay() + silent_after) {
+  if (voters.size() - missing.size() >= needed || !has_lacked_leader(now)) {
     return {"no_leader",
             "The cluster has no leader. If no election ends this within seconds, run casty top on "
             "each voter: a full or failing disk, or a broken link, keeps it from voting."};

@@ -14,6 +14,7 @@
 #include "cluster/admin/copy_admin.hpp"
 #include "cluster/admin/data_admin.hpp"
 #include "cluster/admin/listing_admin.hpp"
+#include "cluster/admin/member_contact.hpp"
 #include "cluster/admin/missing_members.hpp"
 #include "cluster/admin/transfer_admin.hpp"
 #include "cluster/driver/membership_driver.hpp"
@@ -82,8 +83,10 @@ class admin {
 
   // For an observer.
   [[nodiscard]] observe::node_report report(duration now) const;
-  [[nodiscard]] std::optional<observe::entity_place> place_of(const std::string& type,
+  [[nodiscard]] std::optional<observe::entity_place> place_of(duration now, const std::string& type,
                                                               std::uint32_t shard) const;
+  /// Tells the other members where the inspector of this node listens.
+  void announce_page(const std::string& host, std::uint16_t port);
   [[nodiscard]] data_admin& data() noexcept { return data_; }
 
  private:
@@ -102,8 +105,14 @@ class admin {
     std::vector<std::string> nodes = {};
   };
 
-  [[nodiscard]] std::string describe(duration now, const member& described) const;
-  [[nodiscard]] std::vector<std::string> describe_shards() const;
+  [[nodiscard]] std::string describe(duration now, const member& described,
+                                     const member_contact& contact) const;
+  [[nodiscard]] std::vector<std::string> describe_shards(const member_contact& contact) const;
+  /// For a member.
+  [[nodiscard]] member_contact contact_at(duration now) const;
+  [[nodiscard]] bool is_silent(duration now, const std::string& address) const;
+  [[nodiscard]] bool has_lacked_leader(duration now) const;
+  [[nodiscard]] std::string page_of(const member& owner) const;
   [[nodiscard]] std::string describe_missing(duration now) const;
   /// Empty if some shard of the type can serve this member.
   [[nodiscard]] std::string why_unusable(const spawned_type& type) const;

@@ -11,6 +11,7 @@
 #include "cluster/admin/refusal.hpp"
 #include "cluster/state/list_text.hpp"
 #include "consensus/voter_changes.hpp"
+#include "net/transport/host_and_port.hpp"
 #include "observe/json_text.hpp"
 
 namespace casty::cluster {
@@ -23,6 +24,8 @@ namespace {
 constexpr duration lease_grace = duration::seconds(5);
 // The same for the failover of a shard, or the reconnection to a database.
 constexpr duration type_grace = duration::seconds(5);
+
+constexpr const char* page_key = "casty\npage";
 
 // The reasons of `admin::obstacles`. Each one has a series from the start.
 constexpr std::array<std::string_view, 18> obstacle_reasons{
@@ -215,14 +218,50 @@ observe::node_report admin::report(duration now) const {
     add_peers(made, now);
     add_clocks(made, *core->state(), core->records());
     copies_.add_files(made);
-    cluster_report_.add_to(made, *core->state(), copies_.reports(), settings_.unused());
+    cluster_report_.add_to(made, *core->state(), contact_at(now), copies_.reports(),
+                           settings_.unused());
     add_projections(made, *core->state(), journals_);
   }
   explain_links(settings_.link_problems(), made.findings);
   return made;
 }
 
-std::optional<observe::entity_place> admin::place_of(const std::string& type,
+member_contact admin::contact_at(duration now) const {
+  const membership& core = *driver_.core();
+  member_contact contact;
+  for (const auto& [id, each] : core.state()->members()) {
+    if (core.has_leader() ? each.is_reachable : !is_silent(now, each.node.address)) {
+      continue;
+    }
+    // With a store, the other members may still have a leader, and then send nothing to this node.
+    const bool is_certain =
+        core.has_leader() || !each.is_reachable || (has_lacked_leader(now) && !driver_.has_store());
+    (is_certain ? contact.unreachable : contact.unknown).insert(id);
+  }
+  return contact;
+}
+
+void admin::announce_page(const std::string& host, std::uint16_t port) {
+  const bool is_any = host == "0.0.0.0" || host == "::";
+  const std::string named = is_any ? net::parts_of(settings_.address).host : host;
+  const bool is_six = named.find(':') != std::string::npos;
+  driver_.write_record(page_key, (is_six ? '[' + named + ']' : named) + ':' + std::to_string(port));
+}
+
+// A page on the loopback of another machine cannot be reached from here.
+std::string admin::page_of(const member& owner) const try {
+  const std::string* const address = driver_.core()->records().find(owner.id, page_key);
+  if (address == nullptr) {
+    return {};
+  }
+  const std::string host = net::parts_of(owner.node.address).host;
+  const bool is_here = net::is_loopback(host) || host == net::parts_of(settings_.address).host;
+  return is_here || !net::is_loopback(net::parts_of(*address).host) ? *address : "";
+} catch (const error&) {
+  return {};
+}
+
+std::optional<observe::entity_place> admin::place_of(duration now, const std::string& type,
                                                      std::uint32_t shard) const {
   const membership* const core = driver_.core();
   if (core == nullptr || core->self() == 0) {
@@ -237,14 +276,19 @@ std::optional<observe::entity_place> admin::place_of(const std::string& type,
   const member* const owner = core->state()->find(rows[shard].owner);
   std::string problem = settings_.unused().is_dormant(type) ? "no member uses the type any more"
                                                             : journals_.problem_of(type);
-  for (const shard_report& each : copies_.reports().shards_of(type)) {
-    if (problem.empty() && each.shard == shard && !each.waits_for.empty()) {
-      problem = "its shard waits: " + each.waits_for;
-    }
+  if (problem.empty() && owner != nullptr && contact_at(now).unreachable.contains(owner->id)) {
+    problem = "its owner is unreachable";
+  }
+  if (problem.empty()) {
+    problem = copies_.reports().obstacle_of(type, shard);
+  }
+  if (const std::string blocked = blockage(now); !blocked.empty()) {
+    problem += (problem.empty() ? "" : ". ") + blocked;
   }
   return observe::entity_place{.owner = owner == nullptr ? "" : owner->node.address,
                                .is_local = rows[shard].owner == core->self(),
-                               .obstacle = problem.empty() ? copies_.obstacle_of(type) : problem};
+                               .obstacle = problem,
+                               .page = owner == nullptr ? "" : page_of(*owner)};
 }
 
 std::string admin::describe_clients() const {

@@ -15,14 +15,14 @@ namespace {
 // A shorter lag is normal after a failover.
 constexpr std::int64_t reported_lag_seconds_min = 5;
 
-void add_members(observe::node_report& report, const cluster_state& state) {
+void add_members(observe::node_report& report, const cluster_state& state,
+                 const member_contact& contact) {
   std::map<member_status, std::size_t> counts;
-  std::size_t unreachable = 0;
   std::string addresses;
   for (const auto& [id, each] : state.members()) {
     ++counts[each.status];
-    if (!each.is_reachable) {
-      addresses += (++unreachable == 1 ? "" : ", ") + each.node.address;
+    if (!each.is_reachable && contact.unreachable.contains(id)) {
+      addresses += (addresses.empty() ? "" : ", ") + each.node.address;
     }
   }
   for (const auto& [status, name] :
@@ -32,29 +32,21 @@ void add_members(observe::node_report& report, const cluster_state& state) {
                        counts[status]);
   }
   report.metrics.add({"cluster_unreachable_members", "Members that others cannot reach."}, {},
-                     unreachable);
-  if (unreachable != 0) {
+                     contact.unreachable.size());
+  if (!addresses.empty()) {
     report.findings.push_back({"unreachable", "The other members cannot reach " + addresses + '.'});
   }
 }
 
 void add_lags(observe::node_report& report, const std::string& name, const metric_labels& labels,
-              const replicated_type& type, const std::vector<shard_report>& shards) {
-  struct store_lag {
-    std::size_t shards = 0;
-    std::uint64_t most = 0;
-  };
-  std::map<std::string, store_lag> by_address;
-  store_lag whole;
-  for (const shard_report& shard : shards) {
-    for (const auto& [id, lag] : shard.lag) {
-      const store_row* const store = find_store(type, id);
-      if (store == nullptr || store->member == 0 || lag == 0) {
-        continue;
-      }
-      for (store_lag* const sum : {&whole, &by_address[store->address]}) {
-        *sum = {sum->shards + 1, std::max(sum->most, lag)};
-      }
+              const replicated_type& type, const copy_reports& copies) {
+  std::map<std::string, copy_reports::store_lag> by_address;
+  copy_reports::store_lag whole;
+  for (const auto& [id, lag] : copies.lags_of(name)) {
+    if (const store_row* const store = find_store(type, id);
+        store != nullptr && store->member != 0) {
+      whole.add(lag);
+      by_address[store->address].add(lag);
     }
   }
   report.metrics.add({"replication_lagging_copies", "Copies of shards that are behind."}, labels,
@@ -70,10 +62,12 @@ void add_lags(observe::node_report& report, const std::string& name, const metri
 }
 
 void add_copies(observe::node_report& report, const std::string& name, const metric_labels& labels,
-                const replicated_type& type, const std::vector<shard_report>& shards) {
+                const replicated_type& type, const member_contact& contact,
+                const copy_reports& reports) {
+  const std::vector<shard_report> shards = reports.shards_of(name);
   const auto is_present = [&](store_id id) {
     const store_row* const store = find_store(type, id);
-    return store != nullptr && store->member != 0;
+    return store != nullptr && store->member != 0 && !contact.unreachable.contains(store->member);
   };
   const std::size_t wanted = std::size_t{type.rules.replicas} + 1;
   std::size_t fewest = wanted;
@@ -91,7 +85,7 @@ void add_copies(observe::node_report& report, const std::string& name, const met
                      std::ranges::count_if(shards, [](const shard_report& each) {
                        return !each.waits_for.empty() || each.needs_recover;
                      }));
-  add_lags(report, name, labels, type, shards);
+  add_lags(report, name, labels, type, reports);
   if (lacking != 0) {
     report.findings.push_back({"few_copies",
                                "'" + name + "' has " + shards_text(lacking) + " with fewer than " +
@@ -234,8 +228,9 @@ void cluster_report::state_changed(const cluster_state& state) {
 }
 
 void cluster_report::add_to(observe::node_report& report, const cluster_state& state,
-                            const copy_reports& copies, const unused_types& unused) const {
-  add_members(report, state);
+                            const member_contact& contact, const copy_reports& copies,
+                            const unused_types& unused) const {
+  add_members(report, state, contact);
   add_dormant_types(report, unused);
   const client_table& clients = state.get().clients;
   report.metrics.add({"cluster_clients", "Clients that have a session."}, {}, clients.rows.size());
@@ -261,7 +256,7 @@ void cluster_report::add_to(observe::node_report& report, const cluster_state& s
           {"no_owner", "'" + name + "' has " + shards_text(unowned) + " without an owner."});
     }
     if (const replicated_type* const replicated = find_copies(state.get().copies, name)) {
-      add_copies(report, name, labels, *replicated, copies.shards_of(name));
+      add_copies(report, name, labels, *replicated, contact, copies);
     }
   }
 }

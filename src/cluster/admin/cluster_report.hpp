@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/admin/member_contact.hpp"
 #include "cluster/membership/gossip.hpp"
 #include "cluster/services/copy_reports.hpp"
 #include "cluster/services/dormant_types.hpp"
@@ -21,7 +22,8 @@ class cluster_report {
  public:
   /// Counts the shards that have got another owner.
   void state_changed(const cluster_state& state);
-  void add_to(observe::node_report& report, const cluster_state& state, const copy_reports& copies,
+  void add_to(observe::node_report& report, const cluster_state& state,
+              const member_contact& contact, const copy_reports& copies,
               const unused_types& unused) const;
 
  private:

@@ -238,8 +238,8 @@ std::string copy_admin::describe_backups() const {
   });
 }
 
-std::string copy_admin::describe(const std::string& type) const {
-  return describe_copies(*host_.state(), type, copies_.reports(), copies_.answers());
+std::string copy_admin::describe(const std::string& type, const member_contact& contact) const {
+  return describe_copies(*host_.state(), type, contact, copies_.reports(), copies_.answers());
 }
 
 std::string copy_admin::obstacle_of(const std::string& type) const {

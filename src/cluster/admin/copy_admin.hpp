@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/admin/member_contact.hpp"
 #include "cluster/services/node_copies.hpp"
 #include "cluster/state/cluster_service.hpp"
 #include "observe/node_source.hpp"
@@ -46,7 +47,7 @@ class copy_admin {
   /// The last backup of each type, in JSON.
   [[nodiscard]] std::string describe_backups() const;
   /// In JSON, see `describe_copies`.
-  [[nodiscard]] std::string describe(const std::string& type) const;
+  [[nodiscard]] std::string describe(const std::string& type, const member_contact& contact) const;
   /// Also for a type that this node does not use.
   [[nodiscard]] std::string obstacle_of(const std::string& type) const;
   /// Names the stores of a type that catch up; empty if none does.

@@ -11,8 +11,8 @@
 #include "cluster/services/kept_histories.hpp"
 #include "cluster/state/copy_placement.hpp"
 #include "cluster/state/shard_ranges.hpp"
+#include "core/hex_text.hpp"
 #include "observe/json_text.hpp"
-#include "wire/json_scalars.hpp"
 
 namespace casty::cluster {
 
@@ -21,9 +21,11 @@ using observe::json_array, observe::json_bool, observe::json_object, observe::js
 namespace {
 
 // A string, because many readers of JSON round large numbers.
-std::string json_store_id(store_id id) { return json_string(wire::hex_of_number(id)); }
+std::string json_store_id(store_id id) { return json_string(detail::hex_of_number(id)); }
 
-std::string describe_stores(const cluster_state& state, const std::string& name) {
+std::string describe_stores(const cluster_state& state, const std::string& name,
+                            const member_contact& contact,
+                            std::map<store_id, copy_reports::store_lag> lags) {
   const replicated_type& type = state.get().copies.at(name);
   std::map<store_id, std::size_t> copies;
   for (const copy_row& row : type.rows) {
@@ -43,6 +45,9 @@ std::string describe_stores(const cluster_state& state, const std::string& name)
                         {"address", json_string(each.address)},
                         {"zone", json_string(each.zone)},
                         {"is_present", json_bool(each.member != 0)},
+                        {"is_reachable", json_bool(!contact.unreachable.contains(each.member))},
+                        {"lagging_shards", std::to_string(lags[each.id].shards)},
+                        {"lag_max", std::to_string(lags[each.id].most)},
                         {"is_durable", json_bool(each.is_durable)},
                         {"is_draining", json_bool(each.is_draining)},
                         {"copies", std::to_string(copies[each.id])},
@@ -130,7 +135,8 @@ std::string describe_histories(const std::map<std::uint64_t, kept_history>& hist
 }  // namespace
 
 std::string describe_copies(const cluster_state& state, const std::string& type,
-                            const copy_reports& reports, const member_answers& answers) {
+                            const member_contact& contact, const copy_reports& reports,
+                            const member_answers& answers) {
   const replicated_type* const copies = find_copies(state.get().copies, type);
   if (copies == nullptr) {
     return "null";
@@ -144,7 +150,7 @@ std::string describe_copies(const cluster_state& state, const std::string& type,
   return json_object({{"replicas", std::to_string(rules.replicas)},
                       {"min_acks", rules.min_acks ? std::to_string(*rules.min_acks) : "null"},
                       {"lost_at", std::to_string(lost_at)},
-                      {"stores", describe_stores(state, type)},
+                      {"stores", describe_stores(state, type, contact, reports.lags_of(type))},
                       {"absent_hosts", describe_absent_hosts(*copies, answers.stores_of(type))},
                       {"histories", describe_histories(histories_of(state, type, answers))},
                       {"sets", describe_sets(*copies)},

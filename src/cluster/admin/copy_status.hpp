@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "cluster/admin/member_contact.hpp"
 #include "cluster/services/copy_reports.hpp"
 #include "cluster/state/cluster_state.hpp"
 
@@ -12,6 +13,7 @@ namespace casty::cluster {
 /// Returns a JSON object with the stores, hosts and histories, the in-sync sets, the copies that
 /// lag, and the shards that wait. Returns `null` if the type is not replicated.
 [[nodiscard]] std::string describe_copies(const cluster_state& state, const std::string& type,
+                                          const member_contact& contact,
                                           const copy_reports& reports,
                                           const member_answers& answers);
 

@@ -39,6 +39,15 @@ class node_observer::source final : public observe::node_source {
     }));
   }
 
+  void announce_page(const std::string& host, std::uint16_t port) override {
+    (void)queries_.holds([&](const parts& node) {
+      node.transport.post([&membership = node.membership, host, port] {
+        membership.administration().announce_page(host, port);
+      });
+      return true;
+    });
+  }
+
   void add_metrics(detail::metric_list& to) override { to.append(report()->metrics); }
 
   [[nodiscard]] std::string reply(std::string_view request) override {
@@ -49,7 +58,7 @@ class node_observer::source final : public observe::node_source {
   [[nodiscard]] std::optional<observe::entity_place> place_of(const std::string& type,
                                                               std::uint32_t shard) override {
     return required([type, shard](const parts& node) {
-      return node.membership.administration().place_of(type, shard);
+      return node.membership.administration().place_of(node.transport.boot_time(), type, shard);
     });
   }
 

@@ -78,7 +78,7 @@ struct shard_report {
   std::uint32_t shard = 0;
   std::string waits_for = {};  // empty: the shard serves
   bool needs_recover = false;  // only the return of a store, or `recover`, ends the wait
-  std::map<store_id, std::uint64_t> lag = {};  // indexes that copies lack, if they catch up
+  std::map<store_id, std::uint64_t> lag = {};  // indexes that copies are known to lack
   forget_advice advice = {};
 
   friend bool operator==(const shard_report&, const shard_report&) = default;

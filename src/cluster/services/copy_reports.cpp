@@ -19,15 +19,60 @@ namespace {
 
 constexpr std::string_view copies_key_prefix = "copies\n";  // the type follows
 // All records of a member together have at most 256 KiB.
-constexpr std::size_t details_max = 12;
+constexpr std::size_t details_max = 8;
+constexpr std::size_t alike_bytes_max = 2048;
 constexpr std::size_t reason_bytes_max = 400;
 constexpr std::size_t lags_max = 6;
+constexpr std::size_t summed_lags_max = 32;
 // Texts go into errors and logs.
 constexpr std::size_t named_ranges_bytes_max = 100;
 constexpr std::size_t named_addresses_max = 10;
 
 std::string shortened(const std::string& text, std::size_t bytes_max) {
   return text.size() <= bytes_max ? text : text.substr(0, bytes_max) + "...";
+}
+
+bool waits(const shard_report& report) noexcept {
+  return !report.waits_for.empty() || report.needs_recover;
+}
+
+void add_details(copy_reports::publication& to, const shard_report& report) {
+  to.first.details.push_back(
+      {report.shard, shortened(report.waits_for, reason_bytes_max), report.needs_recover});
+  std::copy_n(report.lag.begin(), std::min(report.lag.size(), lags_max),
+              std::inserter(to.first.details.back().lag, to.first.details.back().lag.end()));
+  if (!report.advice.address.empty()) {
+    to.advice[report.shard] = report.advice;
+  }
+}
+
+// Each reason gets its details first. The places that remain show further lags.
+void choose_details(copy_reports::publication& to, std::vector<const shard_report*> shards) {
+  std::ranges::sort(shards, {}, [](const shard_report* each) {
+    return std::tuple(!each->needs_recover, each->waits_for.empty(), each->shard);
+  });
+  std::vector<const shard_report*> chosen;
+  std::map<std::uint32_t, shard_bits> alike;
+  for (const shard_report* const each : shards) {
+    const auto same = std::ranges::find_if(chosen, [each](const shard_report* known) {
+      return waits(*each) && known->waits_for == each->waits_for &&
+             known->needs_recover == each->needs_recover && known->advice == each->advice;
+    });
+    if (same != chosen.end()) {
+      set_shard_bit(alike[(*same)->shard], each->shard);
+    } else if (chosen.size() < details_max) {
+      chosen.push_back(each);
+    }
+  }
+  std::size_t alike_bytes = 0;
+  for (const shard_report* const each : chosen) {
+    add_details(to, *each);
+    const shard_bits* const others = find_value(alike, each->shard);
+    if (others != nullptr && alike_bytes + others->size() <= alike_bytes_max) {
+      alike_bytes += others->size();
+      to.third.alike[each->shard] = *others;
+    }
+  }
 }
 
 copy_reports::publication bounded_publication(const copy_report& report) {
@@ -39,35 +84,26 @@ copy_reports::publication bounded_publication(const copy_report& report) {
     if (each.shard >= shards_of_a_type_max) {
       continue;
     }
-    if (!each.waits_for.empty() || each.needs_recover) {
+    if (waits(each)) {
       set_shard_bit(made.waiting, each.shard);
     }
     if (each.needs_recover) {
       set_shard_bit(made.needs_recover, each.shard);
     }
+    for (const auto& [store, lag] : each.lag) {
+      if (whole.third.lags.size() < summed_lags_max || whole.third.lags.contains(store)) {
+        whole.third.lags[store].add({1, lag});
+      }
+    }
     shards.push_back(&each);
   }
-  std::ranges::sort(shards, {}, [](const shard_report* each) {
-    return std::tuple(!each->needs_recover, each->waits_for.empty(), each->shard);
-  });
-  shards.resize(std::min(shards.size(), details_max));
-  for (const shard_report* const each : shards) {
-    made.details.push_back({each->shard, shortened(each->waits_for, reason_bytes_max),
-                            each->needs_recover, each->lag});
-    copy_reports::shard_details& detail = made.details.back();
-    if (!each->advice.address.empty()) {
-      whole.advice[each->shard] = each->advice;
-    }
-    while (detail.lag.size() > lags_max) {
-      detail.lag.erase(std::prev(detail.lag.end()));
-    }
-  }
+  choose_details(whole, std::move(shards));
   return whole;
 }
 
 std::string text_of_publication(const copy_reports::publication& published) {
-  return record_text(published.first) +
-         (published.advice.empty() ? "" : record_text(published.advice));
+  return record_text(published.first) + record_text(published.advice) +
+         record_text(published.third);
 }
 
 // Like `record_value`.
@@ -79,6 +115,9 @@ copy_reports::publication publication_in(const std::string& text) try {
   if (archive.bytes().left() != 0) {
     archive(published.advice);
   }
+  if (archive.bytes().left() != 0) {
+    archive(published.third);
+  }
   return published;
 } catch (const error&) {
   return {};
@@ -86,18 +125,23 @@ copy_reports::publication publication_in(const std::string& text) try {
 
 shard_report report_in(const copy_reports::publication& whole, std::uint32_t shard) {
   const copy_reports::record& published = whole.first;
-  const auto detail =
-      std::ranges::find(published.details, shard, &copy_reports::shard_details::shard);
+  const auto detail = std::ranges::find_if(published.details, [&](const auto& each) {
+    const shard_bits* const others = find_value(whole.third.alike, each.shard);
+    return each.shard == shard || (others != nullptr && has_shard_bit(*others, shard));
+  });
   if (detail != published.details.end()) {
-    shard_report report{shard, detail->waits_for, detail->needs_recover, detail->lag};
-    if (const forget_advice* const advice = find_value(whole.advice, shard)) {
+    shard_report report{shard, detail->waits_for, detail->needs_recover};
+    if (detail->shard == shard) {
+      report.lag = detail->lag;
+    }
+    if (const forget_advice* const advice = find_value(whole.advice, detail->shard)) {
       report.advice = *advice;
     }
     return report;
   }
   return {.shard = shard,
           .waits_for = has_shard_bit(published.waiting, shard)
-                           ? "its owner reports the reasons of its first shards only"
+                           ? "the reason is unknown, because its owner has too many different ones"
                            : "",
           .needs_recover = has_shard_bit(published.needs_recover, shard)};
 }
@@ -260,6 +304,50 @@ std::vector<shard_report> copy_reports::shards_of(const std::string& type) const
     }
   }
   return reports;
+}
+
+std::string copy_reports::obstacle_of(const std::string& type, std::uint32_t shard) const {
+  const cluster_state::content& state = host_.state()->get();
+  const replicated_type* const copies = find_copies(state.copies, type);
+  if (copies == nullptr) {
+    return {};
+  }
+  const std::vector<shard_report> reports = shards_of(type);
+  if (const auto own = std::ranges::find(reports, shard, &shard_report::shard);
+      own != reports.end() && !own->waits_for.empty()) {
+    return "its shard waits: " + own->waits_for;
+  }
+  const member* const owner = host_.state()->find(state.shards.at(type).rows[shard].owner);
+  if (owner == nullptr) {
+    return copies->stores.empty() ? obstacle_of(type) : repairable_store_text(type);
+  }
+  const publication* const published = find(type, owner->id);
+  return published == nullptr || published->first.store_problem.empty()
+             ? ""
+             : "the store on " + owner->node.address +
+                   " is closed: " + published->first.store_problem;
+}
+
+// A member of release 0.7 has no sums, so only its details count.
+std::map<store_id, copy_reports::store_lag> copy_reports::lags_of(const std::string& type) const {
+  std::map<store_id, store_lag> sums;
+  for (const auto& [id, each] : host_.state()->members()) {
+    const publication* const published = find(type, id);
+    if (published == nullptr) {
+      continue;
+    }
+    for (const auto& [store, lag] : published->third.lags) {
+      sums[store].add(lag);
+    }
+    for (const shard_details& detail : published->first.details) {
+      for (const auto& [store, lag] : detail.lag) {
+        if (published->third.lags.empty() && lag != 0) {
+          sums[store].add({1, lag});
+        }
+      }
+    }
+  }
+  return sums;
 }
 
 std::string copy_reports::loss_of(const std::string& type) const {

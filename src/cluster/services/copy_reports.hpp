@@ -3,6 +3,7 @@
 /// replicated shards wait.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -26,7 +27,7 @@ class copy_reports {
       : host_(host), answers_(answers) {}
 
   /// Publishes the report of this node. The record has at most 8 KiB: it lists all shards that
-  /// wait, but has the details of only some.
+  /// wait, but has only some different reasons, and the lags of only some shards.
   void publish(const std::string& type, const copy_report& report);
   /// @returns  False for a record of another feature.
   bool record_changed(member_id writer, const std::string& key, const std::string* value);
@@ -49,6 +50,22 @@ class copy_reports {
                                                const replicated_type& type) const;
   /// The most important reason why shards of the type wait. Empty if none is known.
   [[nodiscard]] std::string obstacle_of(const std::string& type) const;
+
+  /// The reason why this shard waits. Empty if none is known.
+  [[nodiscard]] std::string obstacle_of(const std::string& type, std::uint32_t shard) const;
+
+  struct store_lag {
+    std::uint32_t shards = 0;
+    std::uint64_t most = 0;  // changes, in one of these shards
+
+    void add(const store_lag& more) noexcept {
+      shards += more.shards;
+      most = std::max(most, more.most);
+    }
+    friend bool operator==(const store_lag&, const store_lag&) = default;
+  };
+  /// The sums over the shards of all members.
+  [[nodiscard]] std::map<store_id, store_lag> lags_of(const std::string& type) const;
 
   /// For `shards_of`.
   void set_link_problems(std::function<net::link_problems()> problems) noexcept {
@@ -74,9 +91,18 @@ class copy_reports {
 
     friend bool operator==(const record&, const record&) = default;
   };
+  /// The third value, which release 0.7 neither writes nor reads.
+  struct summary {
+    /// By the number of a shard with details: the further shards that wait for the same reason.
+    std::map<std::uint32_t, shard_bits> alike = {};
+    std::map<store_id, store_lag> lags = {};
+
+    friend bool operator==(const summary&, const summary&) = default;
+  };
   struct publication {
     record first = {};
     std::map<std::uint32_t, forget_advice> advice = {};  // the second value, by shard
+    summary third = {};
 
     friend bool operator==(const publication&, const publication&) = default;
   };

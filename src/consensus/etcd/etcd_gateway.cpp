@@ -3,7 +3,6 @@
 #include <exception>
 #include <string_view>
 
-#include <openssl/evp.h>
 // A program that links a static casty may define the functions of Boost.JSON, too, in any version.
 // So this copy has a namespace of its own.
 #define json casty_json  // NOLINT(readability-identifier-naming)
@@ -31,16 +30,11 @@ constexpr std::size_t password_bytes_max = 4096;
 constexpr std::size_t shown_reply_bytes_max = 200;
 
 std::string from_base64(std::string_view text) {
-  std::string bytes(text.size(), '\0');
-  const int size = EVP_DecodeBlock(reinterpret_cast<unsigned char*>(bytes.data()),
-                                   reinterpret_cast<const unsigned char*>(text.data()),
-                                   static_cast<int>(text.size()));
-  const int padding = text.ends_with("==") ? 2 : static_cast<int>(text.ends_with('='));
-  if (size < padding) {
+  std::optional<std::string> bytes = wire::bytes_in_base64(text);
+  if (!bytes) {
     throw error(errc::unavailable, "a value in the reply is not base64");
   }
-  bytes.resize(static_cast<std::size_t>(size - padding));
-  return bytes;
+  return *std::move(bytes);
 }
 
 json::object json_of(const etcd_transaction::condition& condition) {

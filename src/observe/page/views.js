@@ -6,6 +6,8 @@ const INCOMPLETE = "A busy worker has not replied, so its actors are missing her
 const LOCAL_KINDS = ["blocked_handler", "slow_journal", "await_cycle", "restart_loop", "hot_entity", "long_mailbox", "busy_actor",
   "failing_asks", "failing_journal", "failing_entities", "slow_entity", "stuck_worker", "overloaded_workers", "full_gateway", "incomplete"];
 
+export const searchHash = ({ type, id }) => `#entities?${new URLSearchParams({ type, id })}`;
+
 // Adds the other signs of trouble to the findings. `findings_text` of casty top has the same rules.
 export function findingsOf({ findings: found, not_alive: death, not_ready: unready, is_complete: isComplete, activity }) {
   const note = (kind, text) => !found.some((each) => each.kind === kind) && { kind, text, is_problem: false };
@@ -114,7 +116,7 @@ async function actors(state, get) {
 async function losses(state, get) {
   const lost = await get("losses");
   const list = (rows, reason, ifEmpty) => table(["Actor", "Message", reason, "#Count", "#Last"], rows.map((each) => [
-    mono(each.actor), each.message, each.reason, whole(each.count), each.seconds_ago < 1 ? "now" : `${time(Math.floor(each.seconds_ago))} ago`,
+    each.actor ? mono(each.actor) : element("span.soft", "an actor that has stopped"), each.message, each.reason, whole(each.count), each.seconds_ago < 1 ? "now" : `${time(Math.floor(each.seconds_ago))} ago`,
   ]), ifEmpty);
   return [
     card("Failures", "the last 200", list(lost.failures, "Error", "No actor has failed.")),
@@ -130,9 +132,11 @@ function numbersIn(ranges) {
   });
 }
 
+// Eight colors, each in four patterns.
 function colorOf(state, address) {
-  if (!state.colors.has(address)) state.colors.set(address, state.colors.size % 8);
-  return "owner" + state.colors.get(address);
+  if (!state.colors.has(address)) state.colors.set(address, state.colors.size);
+  const number = state.colors.get(address);
+  return `owner${number % 8}.pattern${Math.floor(number / 8) % 4}`;
 }
 
 const memberName = (state, address) => [element("span.swatch." + colorOf(state, address)), mono(address)];
@@ -140,7 +144,7 @@ const memberName = (state, address) => [element("span.swatch." + colorOf(state, 
 function shardGrid(state, status, type) {
   const owners = Array(type.num_shards).fill("");
   type.hosts.forEach((host) => numbersIn(host.shard_numbers).forEach((shard) => (owners[shard] = host.address)));
-  const unreachable = new Set(status.members.filter((each) => !each.is_reachable).map((each) => each.address));
+  const unreachable = new Set(status.members.filter((each) => !each.is_reachable || !each.is_reachable_known).map((each) => each.address));
   return element("div.shards", owners.map((owner, shard) => {
     const key = `${shard} ${type.type}`;
     const last = state.owners.get(key);
@@ -153,12 +157,13 @@ function shardGrid(state, status, type) {
 
 function copyCells(copies, address) {
   const stores = copies.stores.filter((each) => each.address === address);
-  const lags = copies.lags.filter((each) => each.lag > 0 && stores.some((store) => store.id === each.store));
-  const isPresent = stores.some((each) => each.is_present);
-  const condition = !isPresent ? pill("absent", "bad")
-    : lags.length > 0 ? pill(`lags by ${whole(Math.max(...lags.map((each) => each.lag)))} in ${counted(lags.length, "shard")}`, "bad")
+  const sum = (name) => stores.reduce((total, each) => total + each[name], 0);
+  if (!stores.some((each) => each.is_present)) return [whole(sum("copies")), pill("absent", "bad")];
+  if (stores.some((each) => !each.is_reachable)) return ["unknown", pill("unreachable", "bad")];
+  const lag = Math.max(...stores.map((each) => each.lag_max));
+  const condition = lag > 0 ? pill(`lags by up to ${whole(lag)} in ${counted(sum("lagging_shards"), "shard")}`, "bad")
     : stores.some((each) => each.is_draining) ? pill("draining", "note") : pill("present", "good");
-  return [whole(stores.reduce((sum, each) => sum + each.copies, 0)), condition];
+  return [whole(sum("copies")), condition];
 }
 
 function shardType(state, status, type) {
@@ -181,6 +186,7 @@ function memberRow(state, status, member) {
   if (member.isMissing) return [memberName(state, member.address), pill("missing", "bad"), "", "", time(member.seconds)];
   const duties = [member.address === status.leader ? "leader" : member.votes && "voter", member.address === status.node && "this node",
     member.address === status.node && !status.may_act && "lease lapsed", ...member.roles];
+  if (!member.is_reachable_known) return [memberName(state, member.address), pill("unknown"), duties.filter(Boolean).join(", "), member.version, ""];
   const condition = member.is_reachable ? pill(member.status, member.status === "up" ? "good" : "note") : pill("unreachable", "bad");
   return [memberName(state, member.address), condition, duties.filter(Boolean).join(", "), member.version,
     time(member.is_reachable ? member.status_seconds : member.is_reachable_seconds)];
@@ -195,17 +201,21 @@ async function cluster(state, get) {
   const types = status.shards.sort((left, right) => right.num_shards - left.num_shards);
   return [
     found.length > 0 && findings(found),
-    card("Members", status.leader ? "" : "no leader", table(["Address", "Status", "Roles", "Version", "#Seen for"],
+    card("Members", status.leader ? "" : "no leader", table(["Address", "Status", "Roles", "Version", "#In this status for"],
       members.map((each) => memberRow(state, status, each)), "This node is not a member.")),
     types.map((type) => shardType(state, status, type)),
-    types.length > 0 && soft("A square is a shard, in the color of its owner. A dot marks a move in the last 20 s, and a dashed square has no owner."),
+    types.length > 0 && soft("A square is a shard, in the color of its owner. A dot marks a move in the last 20 s. The owner of a pale square does not reply, and a dashed square has none."),
   ];
 }
 
 function placeText(place) {
   const where = `It is in shard ${place.shard}, which ${place.owner ? `${place.owner} owns` : "has no owner"}.`;
   if (place.actor) return `${where} It runs on this node.`;
-  if (!place.is_local) return place.owner ? `${where} The page of that node shows its state.` : where;
+  if (!place.owner) return where;
+  if (!place.is_local) {
+    const link = element("a", { href: `http://${place.page}/${searchHash(place)}` }, "The page of that node");
+    return [where, " ", place.page ? [link, " shows its state."] : "On that machine, casty entity shows its state."];
+  }
   return `${where} ${place.is_complete ? "That is this node, and the entity does not run now." : INCOMPLETE}`;
 }
 

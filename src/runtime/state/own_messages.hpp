@@ -4,12 +4,19 @@
 
 #include <string_view>
 
+#include "casty/core/detail/envelope.hpp"
+
 namespace casty::detail {
 
 /// True for a request that casty sends by itself, and repeats if it fails.
 [[nodiscard]] constexpr bool is_own_request(std::string_view name) noexcept {
   return name == "data_request" || name == "part_request" || name == "get_entities" ||
          name == "edit_entities";
+}
+
+/// True for a message with which an actor of casty keeps itself going. It ends with that actor.
+[[nodiscard]] inline bool is_own_impulse(const message_operations& type) noexcept {
+  return type.is_own && type.name == "projection_step";
 }
 
 /// True if only types of the namespace `casty` have had this value of the label `message`.

@@ -61,6 +61,24 @@ TEST_CASE("cluster/services/copy_reports: a record is bounded, and keeps each ne
   }));
 }
 
+TEST_CASE(
+    "cluster/services/copy_reports: each of many shards keeps its reason, and its lag counts") {
+  TwoMembers members(100);
+  copy_report report;
+  for (std::uint32_t shard = 0; shard < 90; ++shard) {
+    report.shards.push_back(
+        {shard, "reason " + std::to_string(shard % 5), false, {{102, shard + 1}}});
+  }
+
+  members.report(report);
+
+  for (std::uint32_t shard = 0; shard < 100; ++shard) {
+    CHECK(members.reader.obstacle_of("accounts", shard) ==
+          (shard < 90 ? "its shard waits: reason " + std::to_string(shard % 5) : ""));
+  }
+  CHECK(members.reader.lags_of("accounts").at(102) == copy_reports::store_lag{90, 90});
+}
+
 TEST_CASE("cluster/services/copy_reports: only a node that refuses loses the advice to forget it") {
   TwoMembers members(2);
   members.reader.set_link_problems([] {
