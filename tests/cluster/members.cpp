@@ -111,23 +111,27 @@ TEST_CASE("cluster/members: with `data_dir`, a cluster continues after the resta
   CHECK(second > first);  // a new cluster would begin with 1
 }
 
-TEST_CASE("cluster/members: a node without space for its log joins when there is space again") {
+TEST_CASE("cluster/members: a node without space for its log stores it when there is space") {
   const support::folder stored;
-  std::atomic<bool> was_reported = false;
+  std::atomic<bool> has_recovered = false;
   casty::cluster_options alone = founder(free_addresses(1), 0);
   alone.data_dir = stored.file("node");
-  alone.log = casty::log_level::warning;
+  alone.log = casty::log_level::info;
   const full_disk disk;
   alone.log_to = [&](const casty::log_line& line) {
-    if (line.text == "this node cannot join its cluster") {
-      was_reported = true;
+    if (line.text.find("this node does not vote or lead") != std::string_view::npos) {
       disk.end();
+    } else if (line.text == "a member leads the cluster") {
+      has_recovered = true;
+      has_recovered.notify_all();
     }
   };
-  const system node(alone);
+  {
+    const system node(alone);
+    has_recovered.wait(false);
+  }
 
-  CHECK(was_reported);
-  CHECK(node.members().size() == 1);
+  CHECK(system(alone).members().at(0).id > 1);  // a new cluster would begin with 1
 }
 
 TEST_CASE("cluster/members: a node without any option of membership belongs to no cluster") {

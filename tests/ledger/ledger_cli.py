@@ -657,7 +657,7 @@ class Journal(LedgerTest):
         rows = b"".join(b"%d,deposit,account-%d,1,\n" % (row, row % 700) for row in range(1, 20_000))
         self.put("in.csv", HEADER + rows)
         done = self.ledger("run", "in.csv", preexec_fn=nearly_full)
-        self.assert_error(done, "persisting events", "in.csv.journal.sqlite")
+        self.assert_error(done, "in.csv.journal.sqlite: disk I/O error")
         self.assertIn(("settled", "19999"), self.run_once("--verify"))
         self.assert_exit(self.ledger("verify", "in.csv"), 0)
 

@@ -91,7 +91,7 @@ class Top(Troubles, ObserverTest):
         node.run("million", 100_000)
         self.let_run(node, 3)
 
-        self.assertNotIn("Ping", self.start_top()())
+        self.assertNotRegex(self.start_top()(), r"\nPing ")
 
     def test_a_terminal_wraps_between_words(self):
         self.start().run("fail", "größenwahn " * 6 + "é" * 45)

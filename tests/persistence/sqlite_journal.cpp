@@ -251,8 +251,7 @@ TEST_CASE(
   const casty::journal_status refused = journal.persist("a", 1, filled(2, 10));
   CHECK(refused.failure == errc::unavailable);
   CHECK(refused.detail == "casty: unavailable: " + moved +
-                              ": it was deleted, moved or replaced while it was open; put it "
-                              "back, and open the journal again");
+                              ": it was deleted, moved or replaced while it was open; put it back");
   CHECK(journal.load("a", 0).status.failure == errc::unavailable);
   CHECK(journal.persist("b", 0, filled(3, 10)).detail == refused.detail);
 }

@@ -41,7 +41,7 @@ TEST_CASE("sharding/hosting: a node without a valid storage hosts nothing") {
   CHECK_THROWS_WITH(host_tills(node, world), doctest::Contains("the node has no storage"));
   CHECK(fails_with(node.ask<Read>(tills["a"]).wait(), errc::unavailable, "has not hosted 'tills'"));
   CHECK(fails_with(node.erase(tills["a"]).wait(), errc::unavailable, "has not hosted"));
-  for (const char* const wrong : {"a.db", "sqlite:", "sqlite://a.db", "host=db password=secret"}) {
+  for (const char* const wrong : {"a.db", "sqlite:", "sqlite://a.db", "mysql://me:secret@db"}) {
     CHECK_THROWS_WITH(casty::clustered_actor_system({.storage = wrong}),
                       doctest::Contains("storage is invalid; set"));
   }

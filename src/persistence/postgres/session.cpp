@@ -71,12 +71,11 @@ session::session(std::string conninfo, const postgres_options& options, storage_
       options_(options),
       limit_(options.timeout),
       fence_(new_fence()) {
-  const detail::found_journal former = [this] {
-    const layout first = connect();
-    return find_journal(*server_, first);
-  }();
+  const layout first = connect();
+  const detail::found_journal former =
+      opening != nullptr ? find_journal(*server_, first) : detail::found_journal();
   const std::uint64_t new_identity = opening != nullptr ? opening->check(former) : 0;
-  const bool is_new = !former.exists;
+  const bool is_new = first == layout::none;
   const bool shares_new = opening != nullptr;
   if (is_new) {
     create_tables(*server_);
@@ -90,9 +89,8 @@ session::session(std::string conninfo, const postgres_options& options, storage_
     }
     switch_layout(*server_, is_shared ? layout::exclusive_appends : layout::shared_appends);
   }
-  identity_ = former.identity;
   if (opening != nullptr) {
-    identity_ = identity_ != 0 ? identity_ : store_identity(*server_, new_identity);
+    identity_ = former.identity != 0 ? former.identity : store_identity(*server_, new_identity);
     opening->identity = identity_;
     opening->has_only_asynchronous_standbys = has_only_asynchronous_standbys(*server_);
   }

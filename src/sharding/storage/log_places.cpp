@@ -82,6 +82,7 @@ task<void> limited_place::open(const entity_log& log, log_admission& admitted,
 }
 
 void limited_place::record_name(const entity_log& log, const log_admission& admitted) const {
+  const detail::trace_switch untraced;
   if (admitted.lacks_owner) {
     store_name_owner(log, access_->type().layout());
   }

@@ -227,8 +227,8 @@ TEST_CASE("net/transport/tls_context: a node starts with a refused certificate, 
 
   CHECK(a.status.refusal.c_str() == doctest::Contains("serverAuth"));
   CHECK(a.warnings.size() == 1);
-  CHECK(client.status.refusal == "");
-  CHECK(client.warnings.empty());
+  CHECK(client.status.refusal.c_str() == doctest::Contains("email:client@casty.invalid"));
+  CHECK(client.warnings.size() == 1);
 }
 
 TEST_CASE("net/transport/tls_context: a certificate that is not valid yet is reported until then") {

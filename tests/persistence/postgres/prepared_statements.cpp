@@ -21,7 +21,7 @@ using namespace support::pg;
 class appender {
  public:
   explicit appender(const std::string& conninfo, const casty::postgres_options& options = {})
-      : session_(conninfo, options, true) {}
+      : session_(conninfo, options, &opening_) {}
 
   /// Appends the entity's next events in one transaction, with one statement for each event.
   /// Returns whether all are stored.
@@ -50,6 +50,7 @@ class appender {
   }
 
  private:
+  casty::postgres::storage_opening opening_;
   casty::postgres::session session_;
   casty::postgres::type_table types_{session_};
   std::map<std::string, std::uint64_t> last_;
