@@ -84,11 +84,13 @@ TEST_CASE("persistence/sqlite_journal: a file of another program is refused, and
   }
   SUBCASE("a folder") {
     ::mkdir(path.c_str(), 0700);
-    CHECK(refusal(path) == "casty: unavailable: " + path + ": unable to open database file");
+    CHECK(refusal(path).starts_with("casty: unavailable: " + path +
+                                    ": unable to open database file: "));
   }
   SUBCASE("a folder that is not there") {
     CHECK(refusal(path + "/journal") ==
-          "casty: unavailable: " + path + "/journal: unable to open database file");
+          "casty: unavailable: " + path +
+              "/journal: unable to open database file: No such file or directory");
   }
   CHECK(refusal("") == "casty: bad_argument: the path of a journal is empty");
 }

@@ -39,6 +39,7 @@ class storage_check {
         former_(request.data_dir.empty() ? storage_record() : recorded_storage(request.data_dir)) {}
 
   [[nodiscard]] const std::string& former_name() const noexcept { return former_.name; }
+  [[nodiscard]] bool had_identity() const noexcept { return former_.identity != 0; }
   [[nodiscard]] bool had_engine(storage_engine engine) const {
     return !former_.name.empty() && kind_of_storage(former_.name) == engine;
   }
@@ -50,7 +51,7 @@ class storage_check {
                          : found.identity == 0 ? is_same_place && found.has_data
                                                : found.identity == former_.identity;
     if (!is_same && !former_.name.empty() && !request_->starts_empty) {
-      refuse(found);
+      refuse(found, is_same_place || former_.name == name_);
     }
     return is_same && former_.identity != 0 ? former_.identity : detail::new_journal_identity();
   }
@@ -74,18 +75,23 @@ class storage_check {
   }
 
  private:
-  [[noreturn]] void refuse(const detail::found_journal& found) const {
-    const std::string problem =
-        former_.name != name_
-            ? "storage has changed from " + former_.name + " to " + name_ +
-                  "; restore the former value, or move the data with casty cluster export and "
-                  "import"
-            : "the storage " + name_ + (found.has_data ? " has another journal" : " is empty") +
-                  ", but this node has used it before; restore its journal from a backup";
+  [[noreturn]] void refuse(const detail::found_journal& found, bool is_same_place) const {
+    std::string text;
+    if (is_same_place) {
+      text = "the storage " + name_ + (found.has_data ? " has another journal" : " is empty") +
+             ", but this node has used it before; check where that name leads, or restore its "
+             "journal from a backup";
+      if (request_->engine == storage_engine::sqlite && request_->has_seeds) {
+        text += ", or move the file away, so that the replicas on other nodes fill a new one";
+      }
+    } else {
+      text = "storage has changed from " + former_.name + " to " + name_ +
+             "; restore the former value, or move the data with casty cluster export and import";
+    }
     throw error(errc::bad_argument,
-                problem +
-                    "; if the new storage has the data, delete storage.txt in the data_dir '" +
-                    request_->data_dir + "'; to begin empty, empty that folder on all nodes");
+                text + "; if the new storage has the data of this very node, delete storage.txt " +
+                    "in the data_dir '" + request_->data_dir +
+                    "'; to begin empty, give all nodes an empty data_dir and an empty storage");
   }
 
   const storage_request* request_;
@@ -100,16 +106,26 @@ journal open_memory(const storage_request& request, const logger& log) {
   return in_memory_journal();
 }
 
-// Two paths are one place if they lead to the same file, or if that file was moved. A default
-// `data_dir` may have been copied together with its file.
+// Two paths are one place if they lead to the same file. A default `data_dir` may have been copied
+// together with its file. Without an identity, a file that is gone may have been moved.
 bool is_same_file(const storage_check& check, const std::string& file,
                   const std::string& data_dir) {
   if (!check.had_engine(storage_engine::sqlite)) {
     return false;
   }
   const std::string former = sqlite_path_of(check.former_name());
-  return data_dir == default_data_dir_of(file) || !detail::path_exists(former) ||
+  return data_dir == default_data_dir_of(file) ||
+         (!detail::path_exists(former) && !check.had_identity()) ||
          os::identity_of(former.c_str()) == os::identity_of(file.c_str());
+}
+
+// After a crash, the log has the newest events. Without it, the file would count as damaged.
+void refuse_log_left_behind(const storage_check& check, const std::string& file) {
+  const std::string former = sqlite_path_of(check.former_name());
+  reject_if(!former.empty() && !detail::path_exists(former) &&
+                detail::path_exists(former + "-wal") && !detail::path_exists(file + "-wal"),
+            "the file of the storage was moved without its write-ahead log; move '" + former +
+                "-wal' to '" + file + "-wal'");
 }
 
 // The note is durable before any data. A file lacks it after a crash before that, after the repair
@@ -120,13 +136,17 @@ journal open_file(const storage_request& request, storage_findings& findings, co
   const storage_check check(request, name);
   const bool has_file = sqlite::has_content(file, log);
   const bool is_gone = !has_file && check.former_name() == name;
-  reject_if(is_gone && !request.has_seeds, "the file of " + name +
-                                               " is gone; restore it, or delete the data_dir '" +
-                                               request.data_dir + "' to begin empty");
+  reject_if(is_gone && !request.has_seeds,
+            "the file of " + name + (detail::path_exists(file) ? " is empty" : " is gone") +
+                "; restore it, or delete the data_dir '" + request.data_dir + "' to begin empty");
   if (!has_file && !is_gone) {
     (void)check.accept({}, false);
   }
   const bool is_same_place = is_gone || (has_file && is_same_file(check, file, request.data_dir));
+
+  if (has_file && !request.starts_empty) {
+    refuse_log_left_behind(check, file);
+  }
 
   check_folder_of_storage(file);
   journal opened = sqlite::open_storage(file, log);
@@ -167,7 +187,9 @@ journal open_database(const storage_request& request, storage_findings& findings
                       const logger& log) {
   const std::string name = postgres::name_of_database(request.place);
   const storage_check check(request, name);
-  const bool is_same_place = check.had_engine(storage_engine::postgres) &&
+  // The environment or a service file may lead the same text to another database.
+  const bool name_counts = !check.had_identity() || postgres::is_complete_name(name);
+  const bool is_same_place = name_counts && check.had_engine(storage_engine::postgres) &&
                              (is_record_of_uri(check.former_name(), request.place) ||
                               postgres::may_be_same_database(check.former_name(), name));
   postgres::storage_opening opening{

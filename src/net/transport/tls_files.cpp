@@ -148,8 +148,11 @@ void decode_key_pair(const tls_texts& texts, tls_contents& to) {
   const std::string of_key = "cannot read the key of the certificate";
   const std::unique_ptr<EVP_PKEY, ended_by<EVP_PKEY_free>> key(
       PEM_read_bio_PrivateKey(reader_of(texts.key, of_key).get(), nullptr, no_password, nullptr));
-  require_of_file(key != nullptr && SSL_CTX_use_PrivateKey(holder.get(), key.get()) == 1, texts.key,
-                  of_key);
+  if (key == nullptr) {
+    ERR_clear_error();
+    refuse_file(texts.key, of_key, "it must be in PEM format, and without a password");
+  }
+  require_of_file(SSL_CTX_use_PrivateKey(holder.get(), key.get()) == 1, texts.key, of_key);
   require_of_file(SSL_CTX_check_private_key(holder.get()) == 1, texts.key,
                   "the key belongs to another certificate");
   to.own_chain = std::move(chain);

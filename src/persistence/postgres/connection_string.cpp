@@ -80,6 +80,11 @@ std::string name_of_database(const std::string& conninfo) {
   return name.view().empty() || may_quote_password(values) ? "postgresql://" : name.str();
 }
 
+bool is_complete_name(const std::string& conninfo) {
+  const connection_values values = values_of(conninfo);
+  return values.contains("dbname") && (values.contains("host") || values.contains("hostaddr"));
+}
+
 bool may_be_same_database(const std::string& one, const std::string& other) {
   const connection_values first = values_of(one);
   const connection_values second = values_of(other);

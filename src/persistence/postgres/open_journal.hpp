@@ -27,11 +27,13 @@ struct storage_opening {
 /// choice, because its projections may read from a standby.
 [[nodiscard]] journal open_storage(const std::string& conninfo, storage_opening& opening);
 
-// The next two functions load libpq, but do not connect. They throw `casty::error` with
+// The next functions load libpq, but do not connect. They throw `casty::error` with
 // bad_argument if libpq is missing, or refuses a connection string.
 
 /// A connection string with only the service, the hosts, the ports and the database.
 [[nodiscard]] std::string name_of_database(const std::string& conninfo);
+/// True if it has both a database and a server.
+[[nodiscard]] bool is_complete_name(const std::string& conninfo);
 /// True if the two name the same database and service, and have a server in common.
 [[nodiscard]] bool may_be_same_database(const std::string& one, const std::string& other);
 

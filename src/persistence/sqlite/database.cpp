@@ -180,7 +180,11 @@ void database::fail(int code) const {
   }
   const int error_number = open_ == nullptr ? 0 : ::sqlite3_system_errno(open_.get());
   if (!is_error_of_disk(code, error_number, lock_.has_value())) {
-    throw failure(meaning_of(code), path_ + ": " + problem, false);
+    const bool has_cause = (code & 0xFF) == SQLITE_CANTOPEN && error_number != 0;
+    throw failure(meaning_of(code),
+                  path_ + ": " + problem +
+                      (has_cause ? ": " + std::generic_category().message(error_number) : ""),
+                  false);
   }
   if ((code & 0xFF) == SQLITE_CANTOPEN) {
     throw disk_failure(

@@ -93,6 +93,13 @@ TEST_CASE_FIXTURE(deployment,
   CHECK(run(database("bank")) == "2");
   CHECK(casty::cluster::recorded_storage(files.file("state")).identity == identity);
 
+  // Without dbname, the name of the user stands for it. So this text does not name its database.
+  admin.run("CREATE DATABASE casty");
+  const std::string unnamed = "user=casty host=" + server.host();
+  REQUIRE(run(unnamed, "third node") == "1");
+  administrator(database("casty")).run("DELETE FROM casty.writers");
+  CHECK(run(unnamed, "third node").c_str() == Contains("has another journal"));
+
   const std::string parameters = "?user=casty&host=" + server.host();
   files.put(files.file("state/storage.txt"), "postgresql://db/bank\n");
   CHECK(run("postgresql://db/other" + parameters).c_str() == Contains("storage has changed"));

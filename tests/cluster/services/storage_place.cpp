@@ -12,6 +12,7 @@
 #include "casty/cluster/system.hpp"
 #include "casty/config/load.hpp"
 #include "casty/persistence/journal.hpp"
+#include "casty/persistence/sqlite_journal.hpp"
 #include "runtime/services/log_sink.hpp"
 #include "support/folder.hpp"
 
@@ -132,7 +133,23 @@ TEST_CASE_FIXTURE(project, "cluster/services/storage_opening: a file is known by
   fs::rename("other.db", "a.db");
   CHECK(start("sqlite:a.db").c_str() == Contains("has another journal"));
   files.put("a.db", "");
-  CHECK(start("sqlite:a.db").c_str() == Contains("is gone; restore it"));
+  CHECK(start("sqlite:a.db").c_str() == Contains("is empty; restore it"));
+
+  fs::remove("a.db");
+  (void)casty::sqlite_journal("plain.db");  // it has no identity, like a file of 0.7
+  CHECK(start("sqlite:plain.db").c_str() == Contains("storage has changed"));
+}
+
+TEST_CASE_FIXTURE(project,
+                  "cluster/services/storage_opening: a file does not move without its log") {
+  REQUIRE(start("sqlite:a.db").c_str() == Contains("has opened its storage"));
+  files.put("a.db-wal", "");  // as after a crash
+
+  fs::rename("a.db", "b.db");
+  CHECK(start("sqlite:b.db").c_str() == Contains("moved without its write-ahead log"));
+
+  fs::rename("a.db-wal", "b.db-wal");
+  CHECK(start("sqlite:b.db").c_str() == Contains("has opened its storage"));
 }
 
 TEST_CASE_FIXTURE(project, "cluster/services/storage_opening: the record of 0.7 still counts") {
