@@ -3,6 +3,7 @@
 #include <chrono>
 #include <ctime>
 
+#include <spdlog/common.h>  // tells the next header which copy of fmt to use
 #include <spdlog/fmt/chrono.h>
 
 namespace casty::detail {

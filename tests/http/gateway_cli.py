@@ -212,13 +212,14 @@ class Requests(Case):
 
     def test_a_node_that_has_not_joined_refuses_at_once(self):
         first = self.start(name="0", settings=settings_of(self.host, 0, count=2))
+        deposit = ("/accounts/a/Deposit", {"cents": 1}, "k")
 
-        reply = first.call("/accounts/a/Deposit", {"cents": 1}, "k")
+        reply = first.call(*deposit)
 
         self.assert_problem(reply, 503, detail="this node has not joined its cluster")
         self.assertEqual(first.headers["Retry-After"], "1")
         self.start(name="1", settings=settings_of(self.host, 1, count=2))
-        wait_until("it serves", lambda: first.call("/accounts/a/Deposit", {"cents": 1}, "k")[0] == 200)
+        wait_until("it serves", lambda: first.call(*deposit)[0] == 200)
 
     def test_a_termination_answers_each_open_request(self):
         api = self.start()

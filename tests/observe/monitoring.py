@@ -254,8 +254,9 @@ class Page(Troubles, ObserverTest):
         self.browser.get(nodes[0].url + "#cluster")
         self.shows(*(each.name for each in nodes))
 
-        looks = "[...document.querySelectorAll('.swatch')].map((each) => getComputedStyle(each).background)"
-        self.assertEqual(len(set(self.script(looks))), 12)
+        swatches = "[...document.querySelectorAll('.swatch')]"
+        looks = self.script(f"{swatches}.map((each) => getComputedStyle(each).background)")
+        self.assertEqual(len(set(looks)), 12)
         self.check_layouts("twelve")
 
     def test_the_token_leaves_the_address(self):

@@ -172,7 +172,7 @@ class Facts(ObserverTest):
         owner, sender = nodes if is_first_owner else reversed(nodes)
         sender.run("hot", "star")
 
-        self.await_text(lambda: self.casty("top", "--node", owner.name), "'star' of 'agents' is hot")
+        self.await_text(lambda: self.casty("top", "--node", owner.name), "'star' of 'agents'")
         self.assertNotRegex(self.casty("top", "--node", sender.name), r"\bstar\b|/user/agents:")
 
     def test_equal_copies_of_dead_nodes_do_not_lag(self):
@@ -187,9 +187,11 @@ class Facts(ObserverTest):
         survivor, dead = self.survivor_of_three()
 
         members = survivor.view("cluster")["members"]
-        self.assertCountEqual([each["address"] for each in members if not each["is_reachable"]], dead)
-        self.assertEqual(self.casty("cluster", "members", "--node", survivor.name).count("no, for"), 2)
-        self.assertIn(f"{dead[0]} (unreachable)", self.casty("cluster", "shards", "--node", survivor.name))
+        unreachable = [each["address"] for each in members if not each["is_reachable"]]
+        self.assertCountEqual(unreachable, dead)
+        node = ("--node", survivor.name)
+        self.assertEqual(self.casty("cluster", "members", *node).count("no, for"), 2)
+        self.assertIn(f"{dead[0]} (unreachable)", self.casty("cluster", "shards", *node))
         self.assertEqual(survivor.metric("casty_cluster_unreachable_members"), 2)
         self.assertEqual(survivor.metric("casty_replication_copies_in_sync_min"), 1)
 

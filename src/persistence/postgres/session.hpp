@@ -87,7 +87,7 @@ class session {
   prepared_statements prepared_;  // of `server_`
   std::uint64_t generation_ = 0;
   std::uint64_t identity_ = 0;  // of the journal; 0 if it has none
-  bool is_writer_ = false;  // so it must not read from a standby, which may lack its events
+  bool is_writer_ = false;      // so it must not read from a standby, which may lack its events
 
   bool has_current_tables_ = false;  // false until the first check on `server_`
   std::chrono::steady_clock::time_point upgrade_at_ = {};

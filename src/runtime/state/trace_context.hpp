@@ -41,7 +41,6 @@ struct trace_context {
 /// The inverse of `text`. The result is not active if the text is invalid.
 [[nodiscard]] trace_context parse_trace(std::string_view text) noexcept;
 
-
 /// Only `set_trace` changes it.
 __attribute__((
     tls_model("initial-exec"))) extern constinit thread_local trace_context current_trace;

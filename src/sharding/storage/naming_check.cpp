@@ -32,6 +32,13 @@ task<bool> name_has_events(const detail::entity_log& log, journal store, std::st
   co_return log.checked(std::move(reply), "looking for a former entity_id").last != 0;
 }
 
+std::string former_name_text(const std::string& type, const std::string& name,
+                             const std::string& former_name) {
+  return "an entity of '" + type + "' would begin empty: its entity_id is '" + name +
+         "', but the storage has its events under '" + former_name +
+         "'; restore the former entity_id, or set starts_empty to begin without these events";
+}
+
 task<void> refuse_former_names(const detail::entity_log& log, journal store,
                                std::vector<std::string> former_names, std::string type) {
   auto finding_own = name_has_events(log, store, log.id());
@@ -41,11 +48,7 @@ task<void> refuse_former_names(const detail::entity_log& log, journal store,
   for (const std::string& each : former_names) {
     auto finding = name_has_events(log, store, each);
     if (const bool is_found = co_await finding; is_found) {
-      throw error(errc::bad_argument,
-                  "an entity of '" + type + "' would begin empty: its entity_id is '" + log.id() +
-                      "', but the storage has its events under '" + each +
-                      "'; restore the former entity_id, or set starts_empty to begin without "
-                      "these events");
+      throw error(errc::bad_argument, former_name_text(type, log.id(), each));
     }
   }
 }

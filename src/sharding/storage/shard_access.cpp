@@ -292,7 +292,7 @@ task<std::string> shard_access::id_of(detail::cell* entity) const {
   if (type_->layout().is_singleton) {
     co_return "";
   }
-  auto asking = detail::request_journal<id_reply>(entity, [&](reply_to<id_reply> done) {
+  auto asking = detail::request_journal<id_reply>(entity, [&](const reply_to<id_reply>& done) {
     const detail::trace_switch untraced;
     tell(shard_actor_,
          runner_event([asker = detail::handle_of(entity), done](shard_runner& runner) {
