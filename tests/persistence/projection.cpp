@@ -74,7 +74,9 @@ class journal_away final : public casty::event_journal {
   void read(std::uint64_t previous, std::size_t most,
             casty::reply_to<casty::event_stream_page> done) override {
     ++reads;
-    if (left_ > 0) {
+    if (keeps_reads) {
+      kept_reads.push_back(std::move(done));
+    } else if (left_ > 0) {
       --left_;
       done.tell({{errc::unavailable, "it is away"}, {}});
     } else {
@@ -94,6 +96,8 @@ class journal_away final : public casty::event_journal {
   void entities(std::string_view, std::size_t, casty::reply_to<casty::entity_page>) override {}
 
   int reads = 0;
+  bool keeps_reads = false;  // so the test replies to them
+  std::vector<casty::reply_to<casty::event_stream_page>> kept_reads;
 
  private:
   casty::journal inner_;
@@ -258,6 +262,23 @@ TEST_CASE("persistence/projection: without a strategy it waits for an unavailabl
   CHECK(log == std::vector<std::string>{
                    "the journal is unavailable; the projection keeps trying: it is away",
                    "the journal is available again; the projection continues"});
+}
+
+TEST_CASE("persistence/projection: the page for a stopped projection is no dead letter") {
+  const auto away = std::make_shared<journal_away>(casty::in_memory_journal(), 0);
+  away->keeps_reads = true;
+  Totals state;
+  casty::testkit::test_system system;
+  const auto projection = system.spawn(totals(casty::journal(away), state));
+  system.run();
+  system.stop(projection);
+  system.run();
+  REQUIRE(away->kept_reads.size() == 1);
+
+  away->kept_reads.front().tell(casty::event_stream_page{});
+  system.run();
+
+  CHECK(system.counts().dead == 0);
 }
 
 TEST_CASE("persistence/projection: an unavailable journal is a failure for its strategy") {

@@ -13,6 +13,7 @@
 #include "runtime/messaging/fan_out.hpp"
 #include "runtime/messaging/limited_log.hpp"
 #include "runtime/messaging/reply_gate.hpp"
+#include "runtime/state/own_messages.hpp"
 
 namespace casty::detail {
 
@@ -192,8 +193,9 @@ void drop_reference(ask_state* block) noexcept {
 }
 
 void reply_to_dead_letters(ask_state* block) noexcept {
-  if (has_reply(block) && block->phase != ask_phase::outrun) {
-    refuse_reply(block->home, *block->head.operations);
+  const message_operations& reply = *block->head.operations;
+  if (has_reply(block) && block->phase != ask_phase::outrun && !is_journal_reply(reply.name)) {
+    refuse_reply(block->home, reply);
   }
 }
 

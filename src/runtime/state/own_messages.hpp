@@ -19,6 +19,12 @@ namespace casty::detail {
   return type.is_own && type.name == "projection_step";
 }
 
+/// True for the reply of a journal. If its asker has stopped, the program has lost no message.
+[[nodiscard]] constexpr bool is_journal_reply(std::string_view name) noexcept {
+  return name == "journal_status" || name == "event_page" || name == "event_stream_page" ||
+         name == "entity_page" || name == "snapshot_result";
+}
+
 /// True if only types of the namespace `casty` have had this value of the label `message`.
 [[nodiscard]] bool is_own_label(std::string_view name) noexcept;
 
