@@ -8,14 +8,14 @@
 
 namespace casty::detail {
 
-/// What a place has before a node creates anything there.
+/// The journal that a node finds in its storage, before it creates anything there.
 struct found_journal {
   bool exists = false;
   bool has_data = false;
   std::uint64_t identity = 0;  // 0: it has none yet
 };
 
-/// Positive also as a signed number.
+/// A random identity, which is positive also as a signed number.
 [[nodiscard]] inline std::uint64_t new_journal_identity() {
   std::random_device random;
   return std::uniform_int_distribution<std::uint64_t>(1, INT64_MAX)(random);

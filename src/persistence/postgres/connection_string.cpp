@@ -46,7 +46,7 @@ std::vector<std::string> servers_in(const connection_values& values) {
 connection_values values_of(const std::string& conninfo) {
   const std::unique_ptr<PQconninfoOption, decltype(&::PQconninfoFree)> parsed(
       libpq().PQconninfoParse(conninfo.c_str(), nullptr), libpq().PQconninfoFree);
-  reject_if(parsed == nullptr, std::string(mistyped_conninfo));
+  reject_if(parsed == nullptr, std::string(invalid_conninfo_text));
   connection_values values;
   for (const PQconninfoOption* each = parsed.get(); each->keyword != nullptr; ++each) {
     if (each->val != nullptr) {

@@ -8,7 +8,7 @@
 
 namespace casty::postgres {
 
-inline constexpr std::string_view mistyped_conninfo =
+inline constexpr std::string_view invalid_conninfo_text =
     "the connection string is not valid: write 'host=... dbname=...' or a postgresql:// URI, with "
     "%40 for @ and %2F for / in a password; it is not shown here, as it may contain one";
 

@@ -63,7 +63,7 @@ connection_handle open_connection(const std::string& conninfo, const wait_limit&
   connecting.join();
   connection_handle handle = opened.get();
   if (hides_reason && libpq().PQstatus(handle.get()) != CONNECTION_OK) {
-    throw detail::store_failure(errc::unavailable, mistyped_conninfo, false);
+    throw detail::store_failure(errc::unavailable, invalid_conninfo_text, false);
   }
   return handle;
 }
