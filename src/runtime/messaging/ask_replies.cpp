@@ -193,8 +193,8 @@ void drop_reference(ask_state* block) noexcept {
 }
 
 void reply_to_dead_letters(ask_state* block) noexcept {
-  const message_operations& reply = *block->head.operations;
-  if (has_reply(block) && block->phase != ask_phase::outrun && !is_journal_reply(reply.name)) {
+  const auto& reply = static_cast<const reply_operations&>(*block->head.operations);
+  if (has_reply(block) && block->phase != ask_phase::outrun && !is_journal_reply(reply)) {
     refuse_reply(block->home, reply);
   }
 }

@@ -4,6 +4,7 @@
 
 #include <string_view>
 
+#include "casty/core/detail/ask_state.hpp"
 #include "casty/core/detail/envelope.hpp"
 
 namespace casty::detail {
@@ -20,9 +21,11 @@ namespace casty::detail {
 }
 
 /// True for the reply of a journal. If its asker has stopped, the program has lost no message.
-[[nodiscard]] constexpr bool is_journal_reply(std::string_view name) noexcept {
-  return name == "journal_status" || name == "event_page" || name == "event_stream_page" ||
-         name == "entity_page" || name == "snapshot_result";
+[[nodiscard]] constexpr bool is_journal_reply(const reply_operations& type) noexcept {
+  const std::string_view name = type.name;
+  return type.has_own_reply &&
+         (name == "journal_status" || name == "event_page" || name == "event_stream_page" ||
+          name == "entity_page" || name == "snapshot_result");
 }
 
 /// True if only types of the namespace `casty` have had this value of the label `message`.

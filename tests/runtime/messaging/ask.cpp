@@ -2,6 +2,7 @@
 #include <optional>
 #include <stdexcept>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -169,6 +170,38 @@ TEST_CASE("runtime/messaging/ask: a reply after the timeout is a dead letter") {
     to.tell(AnswerKept{});
     system.drain();
     CHECK(late == 2);
+  });
+}
+
+struct event_page {};  // the name of a reply of casty's journals
+struct Read {
+  casty::reply_to<event_page> reply_to;
+};
+struct Reader : casty::protocol<int, double> {};
+
+TEST_CASE("runtime/messaging/ask: a reply to a stopped actor is a dead letter under any name") {
+  using Reads = std::vector<casty::reply_to<event_page>>;
+  under_seeds<Reads>([](auto& system, Reads& reads) {
+    const auto library = system.spawn(behaviors::receive<Read>([&reads](const Read& m) {
+      reads.push_back(m.reply_to);
+      return behaviors::same;
+    }));
+    const auto reader = system.spawn(behaviors::receive<Reader>(
+        [library](casty::actor_context<Reader>& ctx, int) {
+          ctx.pipe_to_self(ctx.ask<Read>(library), [](casty::result<event_page>) { return 0.0; });
+          return behaviors::same;
+        },
+        behaviors::ignore<double>));
+    reader.tell(1);
+    system.drain();
+    system.stop(reader);
+    system.drain();
+    REQUIRE(reads.size() == 1);
+
+    std::exchange(reads, {}).front().tell(event_page{});
+    system.drain();
+
+    CHECK(system.counts().dead == 1);
   });
 }
 

@@ -82,6 +82,7 @@ struct ask_state {
 
 struct reply_operations : message_operations {
   std::string_view request;  // for error texts; empty if the reply does not belong to an ask
+  bool has_own_reply = false;  // the type of the reply is in the namespace casty
   bool has_entity_id = false;  // at the end of the block: see `name_entity`
   bool is_fan_out = false;     // these are `fan_out_operations`
 };
@@ -105,7 +106,8 @@ template <class Reply, class Request = void>
 inline constexpr reply_operations reply_operations_of{
     {destructor_of<Reply>, reply_offset<Reply>, reply_bytes<Reply>,
      detail::chain_of(reply_bytes<Reply>), meta::type_name<Reply>},
-    request_name<Request>};
+    request_name<Request>,
+    is_own_message<Reply>};
 
 inline constexpr std::uint32_t entity_id_text_bytes = block_unit;
 
@@ -115,6 +117,7 @@ inline constexpr reply_operations entity_reply_operations_of{
     {destructor_of<Reply>, reply_offset<Reply>, reply_bytes<Reply> + entity_id_text_bytes,
      detail::chain_of(reply_bytes<Reply> + entity_id_text_bytes), meta::type_name<Reply>},
     request_name<Request>,
+    is_own_message<Reply>,
     true};
 // Copies the beginning of the id into the block, for the text of errors.
 void name_entity(ask_state* block, std::string_view id) noexcept;
