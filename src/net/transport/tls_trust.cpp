@@ -1,7 +1,5 @@
 #include "net/transport/tls_trust.hpp"
 
-#include <memory>
-
 #include <openssl/err.h>
 #include <openssl/x509.h>
 
@@ -33,16 +31,23 @@ bool is_revoked(X509_STORE_CTX* verification, const X509* certificate,
 // A chain ends at its first trusted certificate, although the store may have the issuers of that
 // one, too. Authorities can sign each other, so the number of steps has a limit.
 bool is_anchor_revoked(X509_STORE_CTX* verification, X509* anchor, int steps_left) noexcept {
-  if (X509_self_signed(anchor, 0) == 1) {
+  if (X509_self_signed(anchor, 1) == 1) {
     return is_revoked(verification, anchor, anchor);
   }
-  X509* found = nullptr;
-  const bool has_issuer = X509_STORE_CTX_get1_issuer(&found, verification, anchor) == 1;
-  const std::unique_ptr<X509, decltype(&X509_free)> issuer(has_issuer ? found : nullptr,
-                                                           &X509_free);
-  return is_revoked(verification, anchor, issuer.get()) ||
-         (has_issuer && steps_left != 0 &&
-          is_anchor_revoked(verification, issuer.get(), steps_left - 1));
+  STACK_OF(X509)* const candidates =
+      X509_STORE_CTX_get1_certs(verification, X509_get_issuer_name(anchor));
+  bool has_issuer = false;
+  bool is_listed = false;
+  for (int at = 0; at < sk_X509_num(candidates) && !is_listed; ++at) {
+    X509* const candidate = sk_X509_value(candidates, at);
+    if (X509_verify(anchor, X509_get0_pubkey(candidate)) == 1) {
+      has_issuer = true;
+      is_listed = is_revoked(verification, anchor, candidate) ||
+                  (steps_left != 0 && is_anchor_revoked(verification, candidate, steps_left - 1));
+    }
+  }
+  sk_X509_pop_free(candidates, X509_free);
+  return has_issuer ? is_listed : is_revoked(verification, anchor, nullptr);
 }
 
 }  // namespace

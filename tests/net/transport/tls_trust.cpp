@@ -139,6 +139,23 @@ TEST_CASE_FIXTURE(company, "net/transport/tls_trust: a revocation above a truste
   CHECK_FALSE(admits(*this, files_of("a", ca), "d"));
 }
 
+TEST_CASE_FIXTURE(company, "net/transport/tls_trust: a second root of one name hides no list") {
+  certify("west", "root", "basicConstraints=critical,CA:true -addext authorityKeyIdentifier=none");
+  certify("c", "west", "basicConstraints=CA:false -addext subjectAltName=DNS:c");
+  (void)joined("c.chain", {"c.pem", "west.pem"});
+  openssl(
+      "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 500 -subj /CN=root "
+      "-keyout twin.key -out twin.pem");
+
+  for (std::vector<std::string> ca : std::vector<std::vector<std::string>>{
+           {"twin.pem", "root.pem", "west.pem"}, {"root.pem", "twin.pem", "west.pem"}}) {
+    ca.push_back(list("twin", "west"));
+    CHECK(admits(*this, files_of("a", ca), "c"));
+    ca.push_back(list("root", "west"));
+    CHECK_FALSE(admits(*this, files_of("a", ca), "c"));
+  }
+}
+
 TEST_CASE_FIXTURE(company, "net/transport/tls_trust: each list counts, in any file") {
   const std::string empty = list("east");
   const std::string with_b = list("east", "b");
