@@ -126,7 +126,9 @@ std::string actors_json(detail::worker_pool& system, std::int64_t now) {
                       message, seconds});
     }
   }
-  std::ranges::stable_sort(rows, std::greater(), &busy_row::seconds);
+  std::ranges::sort(rows, [](const busy_row& left, const busy_row& right) {
+    return std::tie(right.seconds, left.path) < std::tie(left.seconds, right.path);
+  });
   return json_array(at_most(ranked_max, rows), [&](const busy_row& each) {
     return json_object({{"shown_path", json_string(each.path)},
                         {"message", json_string(each.message)},

@@ -11,6 +11,7 @@
 #include "config/resolving.hpp"
 #include "core/reject_if.hpp"
 #include "persistence/admission.hpp"
+#include "persistence/streams/stream_store.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/storage/storage_layout.hpp"
 
