@@ -262,7 +262,8 @@ TEST_CASE("persistence/postgres_journal: errors do not repeat a mistyped connect
        {"host=/nowhere password=sesame street", "host=/nowhere passwrd=sesame", "sesame",
         "postgres//teller:sesame@127.0.0.1/bank", "postgresql://teller:sesame@[::1/bank",
         "postgresql://teller:open@sesame@127.0.0.1:1/bank", "postgresql://teller:sesame/a@host/b",
-        "postgresql://127.0.0.1:1/sesame@host", "host=127.0.0.1 port=sesame"}) {
+        "postgresql://127.0.0.1:1/sesame@host", "host=127.0.0.1 port=sesame",
+        "host=/nowhere sslmode= password=sesame"}) {
     CAPTURE(mistyped);
     std::string reason;
     try {

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <filesystem>
 #include <optional>
 #include <string_view>
+#include <system_error>
 #include <utility>
 
 #include "cluster/services/node_hosting.hpp"
@@ -119,13 +121,35 @@ bool is_same_file(const storage_check& check, const std::string& file,
          os::identity_of(former.c_str()) == os::identity_of(file.c_str());
 }
 
+// SQLite keeps the log beside the file to which a link leads. That file may be gone.
+std::string log_path_of(std::filesystem::path file) {
+  constexpr int links_max = 40;  // as in Linux
+  for (int links = 0; links < links_max; ++links) {
+    std::error_code no_link;
+    const std::filesystem::path target = std::filesystem::read_symlink(file, no_link);
+    if (no_link) {
+      break;
+    }
+    file = file.parent_path() / target;
+  }
+  return file.string() + "-wal";
+}
+
 // After a crash, the log has the newest events. Without it, the file would count as damaged.
 void refuse_log_left_behind(const storage_check& check, const std::string& file) {
   const std::string former = sqlite_path_of(check.former_name());
-  reject_if(!former.empty() && !detail::path_exists(former) &&
-                detail::path_exists(former + "-wal") && !detail::path_exists(file + "-wal"),
-            "the file of the storage was moved without its write-ahead log; move '" + former +
-                "-wal' to '" + file + "-wal'");
+  const std::string log = log_path_of(file);
+  const bool is_other_file = detail::path_exists(former) &&
+                             os::identity_of(former.c_str()) != os::identity_of(file.c_str());
+  if (former.empty() || is_other_file || detail::path_exists(log)) {
+    return;
+  }
+  // A link may have taken the place of the file.
+  const std::string left =
+      detail::path_exists(former + "-wal") ? former + "-wal" : log_path_of(former);
+  reject_if(detail::path_exists(left),
+            "the file of the storage was moved without its write-ahead log; move '" + left +
+                "' to '" + log + "'");
 }
 
 // The note is durable before any data. A file lacks it after a crash before that, after the repair
@@ -183,15 +207,26 @@ bool is_record_of_uri(const std::string& recorded, std::string_view uri) {
          recorded.substr(scheme.size()) == uri.substr(0, uri.find('?'));
 }
 
+bool is_same_database(const storage_check& check, const std::string& name,
+                      const std::string& conninfo) {
+  if (!check.had_engine(storage_engine::postgres)) {
+    return false;
+  }
+  const std::string& former = check.former_name();
+  if (check.had_identity()) {
+    return postgres::is_complete_name(former) && postgres::is_complete_name(name) &&
+           postgres::may_be_same_database(former, name);
+  }
+  // The record of 0.7 lacks what the environment sets.
+  return is_record_of_uri(former, conninfo) || postgres::may_be_same_database(former, conninfo) ||
+         postgres::may_be_same_database(former, name);
+}
+
 journal open_database(const storage_request& request, storage_findings& findings,
                       const logger& log) {
   const std::string name = postgres::name_of_database(request.place);
   const storage_check check(request, name);
-  // The environment or a service file may lead the same text to another database.
-  const bool name_counts = !check.had_identity() || postgres::is_complete_name(name);
-  const bool is_same_place = name_counts && check.had_engine(storage_engine::postgres) &&
-                             (is_record_of_uri(check.former_name(), request.place) ||
-                              postgres::may_be_same_database(check.former_name(), name));
+  const bool is_same_place = is_same_database(check, name, request.place);
   postgres::storage_opening opening{
       [&](const detail::found_journal& found) { return check.accept(found, is_same_place); }};
   journal opened = postgres::open_storage(request.place, opening);

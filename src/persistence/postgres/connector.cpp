@@ -45,7 +45,7 @@ void connection_closer::operator()(pg_conn* handle) const noexcept { libpq().PQf
 // interrupted. So it runs on a thread that a journal can leave behind at its end.
 connection_handle open_connection(const std::string& conninfo, const wait_limit& limit,
                                   wanted_host wanted) {
-  const bool hides_reason = may_quote_password(values_of(conninfo));
+  const bool hides_reason = may_quote_password(conninfo);
   std::packaged_task<connection_handle()> attempt([conninfo, timeout = limit.timeout(), wanted] {
     detail::name_this_thread("casty-pg-open");
     return connect_blocking(conninfo, timeout, wanted);
@@ -63,7 +63,12 @@ connection_handle open_connection(const std::string& conninfo, const wait_limit&
   connecting.join();
   connection_handle handle = opened.get();
   if (hides_reason && libpq().PQstatus(handle.get()) != CONNECTION_OK) {
-    throw detail::store_failure(errc::unavailable, invalid_conninfo_text, false);
+    throw detail::store_failure(
+        errc::unavailable,
+        "the connection has failed, perhaps because the connection string is not valid: in a URI, "
+        "write %40 for @ and %2F for /, and elsewhere '' for an empty value; the reason is not "
+        "shown here, as it may quote a part of the password",
+        false);
   }
   return handle;
 }

@@ -11,6 +11,7 @@
 #define CASTY_LIBPQ_FUNCTIONS(EACH) \
   EACH(PQbackendPID)                \
   EACH(PQclear)                     \
+  EACH(PQconndefaults)              \
   EACH(PQconnectdbParams)           \
   EACH(PQconninfoFree)              \
   EACH(PQconninfoParse)             \

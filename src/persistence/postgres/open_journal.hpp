@@ -30,10 +30,11 @@ struct storage_opening {
 // The next functions load libpq, but do not connect. They throw `casty::error` with
 // bad_argument if libpq is missing, or refuses a connection string.
 
-/// A connection string with only the service, the hosts, the ports and the database.
+/// A connection string with only the service, the hosts, the ports and the database. It includes
+/// those that the environment sets.
 [[nodiscard]] std::string name_of_database(const std::string& conninfo);
-/// True if it has both a database and a server.
-[[nodiscard]] bool is_complete_name(const std::string& conninfo);
+/// True if the name has both a database and a server, and no service can lead it elsewhere.
+[[nodiscard]] bool is_complete_name(const std::string& name);
 /// True if the two name the same database and service, and have a server in common.
 [[nodiscard]] bool may_be_same_database(const std::string& one, const std::string& other);
 

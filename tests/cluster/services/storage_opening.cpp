@@ -1,5 +1,6 @@
 // A node with a `data_dir`, and real databases.
 #include <cstdint>
+#include <cstdlib>
 #include <filesystem>
 #include <string>
 
@@ -110,6 +111,34 @@ TEST_CASE_FIXTURE(deployment,
   CHECK(run("postgresql://db/bank" + parameters).c_str() == Contains("delete storage.txt"));
 }
 
+// Sets a variable of libpq for a scope.
+struct variable {
+  // NOLINTBEGIN(concurrency-mt-unsafe): no node runs meanwhile
+  variable(const char* key, const char* value) : name(key) { ::setenv(name, value, 1); }
+  ~variable() { ::unsetenv(name); }
+  // NOLINTEND(concurrency-mt-unsafe)
+  variable(const variable&) = delete;
+  variable(variable&&) = delete;
+  variable& operator=(const variable&) = delete;
+  variable& operator=(variable&&) = delete;
+
+  const char* name;
+};
+
+TEST_CASE("persistence/postgres/connection_string: a name has what the environment sets") {
+  using casty::postgres::is_complete_name;
+  using casty::postgres::name_of_database;
+  const variable port("PGPORT", "5433");
+  const variable address("PGHOSTADDR", "127.0.0.2");
+
+  CHECK(name_of_database("postgresql://db/bank") ==
+        "host='db' hostaddr='127.0.0.2' port='5433' dbname='bank'");
+  CHECK(name_of_database("hostaddr=127.0.0.1 port=1") == "hostaddr='127.0.0.1' port='1'");
+  CHECK(is_complete_name(name_of_database("postgresql://db/bank")));
+  CHECK_FALSE(is_complete_name(name_of_database("service=books host=db dbname=bank")));
+  CHECK_FALSE(is_complete_name(name_of_database("host=db dbname=''")));
+}
+
 TEST_CASE_FIXTURE(deployment, "persistence/postgres/session: it reconnects only to its journal") {
   REQUIRE(run(database("other")) == "1");
   casty::postgres::storage_opening opening;
@@ -129,6 +158,12 @@ TEST_CASE("persistence/postgres/connection_string: the name of a database has no
         "service='books' dbname='it\\'s'");
   CHECK(name_of_database("postgres://me:se@cr/et@db:5/bank") == "postgresql://");
   CHECK(name_of_database("host= password=secret") == "postgresql://");
+  CHECK(name_of_database("postgres://me:5/cr@db/bank") == "postgresql://");
+  CHECK(name_of_database("postgres://me@eu:5/cr@db/bank") == "postgresql://");
+  CHECK(name_of_database("postgres://db:5?user=me&password=se@cret") == "postgresql://");
+  CHECK(name_of_database("host=@pg dbname=bank@eu") == "host='@pg' dbname='bank@eu'");
+  CHECK(name_of_database("postgres://db/bank@eu") == "host='db' dbname='bank@eu'");
+  CHECK(name_of_database("postgres://me:x@%40pg/a%40b?user=me@eu") == "host='@pg' dbname='a@b'");
   CHECK_THROWS_WITH((void)name_of_database("hots=db"), Contains("connection string is not valid"));
 }
 
@@ -137,6 +172,8 @@ TEST_CASE("persistence/postgres/connection_string: one database has one server i
   CHECK(may_be_same_database("postgresql://db/bank", "host=spare,db port=5432 dbname=bank"));
   CHECK_FALSE(may_be_same_database("postgresql://db/bank", "postgresql://db:5433/bank"));
   CHECK_FALSE(may_be_same_database("postgresql://db/bank", "service=other dbname=bank"));
+  CHECK(may_be_same_database("host=db dbname=bank", "host=db,b hostaddr=,127.0.0.2 dbname=bank"));
+  CHECK_FALSE(may_be_same_database("host=a hostaddr='' dbname=x", "host=b hostaddr='' dbname=x"));
 }
 
 }  // namespace

@@ -152,6 +152,32 @@ TEST_CASE_FIXTURE(project,
   CHECK(start("sqlite:b.db").c_str() == Contains("has opened its storage"));
 }
 
+TEST_CASE_FIXTURE(project, "cluster/services/storage_opening: a log lies at the end of a link") {
+  REQUIRE(start("sqlite:a.db").c_str() == Contains("has opened its storage"));
+  fs::create_symlink("a.db", "old.db");
+  REQUIRE(start("sqlite:old.db").c_str() == Contains("has opened its storage"));
+  files.put("a.db-wal", "");  // as after a crash
+
+  fs::rename("a.db", "b.db");
+  fs::create_symlink("b.db", "new.db");
+  const std::string refusal = start("sqlite:new.db");
+  CHECK(refusal.c_str() == Contains("/a.db-wal' to '"));
+  CHECK(refusal.c_str() == Contains("/b.db-wal'"));
+
+  fs::rename("a.db-wal", "b.db-wal");
+  CHECK(start("sqlite:new.db").c_str() == Contains("has opened its storage"));
+}
+
+TEST_CASE_FIXTURE(project, "cluster/services/storage_opening: a link does not hide a log") {
+  REQUIRE(start("sqlite:a.db").c_str() == Contains("has opened its storage"));
+  files.put("a.db-wal", "");  // as after a crash
+
+  fs::rename("a.db", "b.db");
+  fs::create_symlink("b.db", "a.db");
+
+  CHECK(start("sqlite:a.db").c_str() == Contains("moved without its write-ahead log"));
+}
+
 TEST_CASE_FIXTURE(project, "cluster/services/storage_opening: the record of 0.7 still counts") {
   const Contains opened("has opened its storage");
   REQUIRE(start("sqlite:a.db").c_str() == opened);
