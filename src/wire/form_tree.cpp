@@ -83,7 +83,7 @@ void describe_struct(form& made) {
   for (const schema_node* const each : made.node->parts) {
     const std::size_t at = made.words.size();
     const bool is_spelled = made.names != nullptr && at < made.names->spellings.size();
-    made.words.push_back(is_spelled ? detail::last_word(made.names->spellings[at]) : each->field);
+    made.words.push_back(is_spelled ? made.names->spellings[at] : each->field);
   }
 }
 

@@ -38,7 +38,7 @@ enum class type_trait : std::uint8_t {
 struct type_names {
   std::string_view label;                    // as an alternative of a variant
   std::span<const type_names* const> parts;  // as in the description, unless it has a `check`
-  std::span<const char* const> spellings;    // one for each field, or one for all enumerators
+  std::span<const char* const> spellings;    // the name of each field, or all enumerators in one
   /// Of a class with a `stored_as`, whose only part is the stored type. Throws for a refused value.
   void (*check)(byte_view bytes);
   bool repeats_keys;
@@ -77,13 +77,28 @@ constexpr auto address_of_field() noexcept {
   return field_address<std::remove_reference_t<decltype(field)>>{__builtin_addressof(field)};
 }
 
+/// The name at the end of a spelling.
+constexpr std::string_view last_word(std::string_view text) noexcept {
+  text = text.substr(0, text.find_last_not_of("])}>") + 1);
+  return text.substr(text.find_last_of(":.) ") + 1);
+}
+
+// A copy of the name keeps the whole spelling, which has hundreds of bytes, out of the program.
+template <class Struct, std::size_t Position>
+inline constexpr auto field_name = [] {
+  constexpr std::string_view name =
+      detail::last_word(detail::spelled<Struct, address_of_field<Struct, Position>()>());
+  std::array<char, name.size() + 1> copy = {};
+  name.copy(copy.data(), name.size());
+  return copy;
+}();
+
 template <class Struct, std::size_t... Positions>
 constexpr auto spell_fields(std::index_sequence<Positions...> /*all*/) noexcept {
   if constexpr (requires {
                   (detail::spelled<Struct, address_of_field<Struct, Positions>()>(), ...);
                 }) {
-    return std::array<const char*, sizeof...(Positions)>{
-        detail::spelled<Struct, address_of_field<Struct, Positions>()>()...};
+    return std::array<const char*, sizeof...(Positions)>{field_name<Struct, Positions>.data()...};
   } else {
     return std::array<const char*, 0>{};
   }
@@ -95,12 +110,6 @@ constexpr std::array<const char*, 1> spell_values(
   // clang instantiates the enumerators of an enum in a class template only for a name lookup.
   (void) requires { Enum::casty_any_name; };
   return {detail::spelled<void, static_cast<Enum>(Numbers)...>()};
-}
-
-/// The name at the end of a spelling.
-constexpr std::string_view last_word(std::string_view text) noexcept {
-  text = text.substr(0, text.find_last_not_of("])}>") + 1);
-  return text.substr(text.find_last_of(":.) ") + 1);
 }
 
 template <class Type>
