@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "casty/cluster/detail/shard_directory.hpp"
-#include "casty/sharding/detail/repeated_request.hpp"
 #include "remote/peer_crashes.hpp"
+#include "sharding/repeated_request.hpp"
 
 namespace casty::sharding {
 

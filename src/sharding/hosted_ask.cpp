@@ -1,14 +1,15 @@
 #include "casty/sharding/detail/hosted_ask.hpp"
 
+#include <memory>
 #include <string>
 #include <utility>
 
 #include "casty/sharding/hosting.hpp"
 #include "cluster/services/node_services.hpp"
 #include "runtime/messaging/ask.hpp"
-#include "runtime/messaging/failure_reasons.hpp"
 #include "runtime/messaging/inflight_sends.hpp"
 #include "runtime/services/system_services.hpp"
+#include "sharding/repeated_request.hpp"
 
 namespace casty::detail {
 
@@ -22,15 +23,15 @@ bool is_hosted_shard(system_services* system, const actor_handle& shard) {
   return *flag;
 }
 
-void start_hosted_ask(ask_state* ask, const actor_handle& shard,
-                      std::unique_ptr<repeated_request> request, sender_kind sender,
-                      bool is_urgent) {
-  set_timeout(ask, request->deadline);
-  request->sender = sender;
-  request->is_urgent = is_urgent;
-  request->is_ordinary = !is_urgent;
-  request->replaces_plain_ask = true;
-  start_request(shard, std::move(request));
+void start_hosted_ask(ask_state* ask, const actor_handle& shard, const std::string& id,
+                      sender_kind sender, const retry_descriptor& type, void* request) {
+  auto sent = std::make_unique<repeated_request>(type, id, seal_moved(*type.parcel, request),
+                                                 default_request_deadline);
+  set_timeout(ask, sent->deadline);
+  sent->sender = sender;
+  sent->is_ordinary = !sent->is_urgent;
+  sent->replaces_plain_ask = true;
+  start_request(shard, std::move(sent));
 }
 
 void log_single_attempt(const actor_handle& shard, std::string_view request,
@@ -45,24 +46,6 @@ void log_single_attempt(const actor_handle& shard, std::string_view request,
                      "through at_most_once() if one attempt is enough",
                      {{"request", request}});
   });
-}
-
-void repeated_request::fail(errc failure, failure_facts facts) const noexcept {
-  if (const ask_state* const caller = ask()) {
-    fail_ask(caller, failure, facts, reason_scope::current());
-  }
-}
-
-duration repeated_request::extend_deadline() noexcept {
-  const ask_state* const caller = ask();
-  if (deadline != default_request_deadline || caller == nullptr) {
-    return {};
-  }
-  const duration timeout = timeout_of(caller);
-  if (timeout <= unpack_timeout(pack_timeout(deadline))) {  // both are rounded up
-    return {};
-  }
-  return timeout - std::exchange(deadline, timeout);
 }
 
 }  // namespace casty::detail

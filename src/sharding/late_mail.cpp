@@ -7,6 +7,7 @@
 #include "runtime/messaging/identified_requests.hpp"
 #include "runtime/messaging/traced_messages.hpp"
 #include "runtime/state/worker.hpp"
+#include "sharding/message_parcel.hpp"
 #include "sharding/request_identity.hpp"
 #include "sharding/shard_runner.hpp"
 #include "sharding/traced_parcel.hpp"
@@ -63,8 +64,9 @@ class late_messages {
   const detail::discarded_at_end discarded(message);
   const bool is_traced = (message->flags & detail::traced_flag) != 0;
   const auto trace = is_traced ? detail::detach_trace(message) : detail::trace_context();
-  parcel_ptr parcel =
-      protocol.parcels[message->tag]->pack(header, std::string(id), payload_address(message));
+  const detail::parcel_descriptor& type = *protocol.parcels[message->tag];
+  parcel_ptr parcel = detail::make_parcel(type, header, std::string(id),
+                                          detail::seal_moved(type, payload_address(message)));
   if (request.operations != nullptr) {
     parcel->header.origin = request.id.sender;
     request.key.schema != 0 ? set_identity(*parcel, request.key)

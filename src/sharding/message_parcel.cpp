@@ -1,5 +1,6 @@
-#include "casty/sharding/detail/message_parcel.hpp"
+#include "sharding/message_parcel.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <exception>
 #include <memory>
@@ -18,13 +19,78 @@ namespace casty::detail {
 
 namespace {
 
-// Like `make_envelope`, for a type that is known only at run time.
-envelope* empty_envelope(const actor_handle& to, std::uint16_t tag,
-                         const message_operations& type) {
-  const auto kind = type.is_urgent ? envelope_kind::urgent : envelope_kind::message;
-  return ::new (allocate_block(type.bytes))
-      envelope{nullptr, to.actor, to.generation, tag, kind, 0, &type};
-}
+class message_parcel final : public shard_parcel {
+ public:
+  message_parcel(const parcel_descriptor& type, const shard_header& route, std::string&& id,
+                 sealed_message message)
+      : shard_parcel(route), type_(&type), id_(std::move(id)), message_(std::move(message)) {
+    is_urgent = type.plain->is_urgent;
+    decode_identity(*this, id_);
+  }
+
+  [[nodiscard]] const std::string& entity() const noexcept override { return id_; }
+
+  [[nodiscard]] const ask_state* ask() const noexcept override {
+    return header.sender == sender_kind::unknown || message_ == nullptr
+               ? nullptr
+               : type_->ask_in(payload_address(message_.get()));
+  }
+
+  [[nodiscard]] std::size_t bytes() const noexcept override {
+    return sizeof(*this) + id_.size() + type_->plain->bytes +
+           type_->heap_bytes(payload_address(message_.get()));
+  }
+
+  void deliver(const actor_handle& entity) override {
+    const identified_request request = identity();  // while the parcel has the message
+    envelope* const message = take_for(entity);
+    request.operations != nullptr ? post_identified(request, message)
+                                  : post_message(entity, message);
+  }
+
+  void deliver_ask(const actor_handle& entity, const std::shared_ptr<ask_queue>& queue) override {
+    const identified_request request = identity();  // likewise
+    post_ask(request, take_for(entity), queue);
+  }
+
+  void send(const actor_handle& peer) override {
+    encode_identity(*this, id_);
+    send_to_peer(peer, *type_, header, std::move(id_), payload_address(message_.get()));
+  }
+
+  void drop(const actor_handle& shard, dead_letter_reason reason) override {
+    envelope* const message = take_for(shard);
+    message->tag = 0;
+    if (!sharding::is_tell(header)) {
+      message->flags |= envelope::of_ask;
+    }
+    drop_unsent(message, reason);
+  }
+
+ private:
+  [[nodiscard]] identified_request identity() const noexcept {
+    const request_identity found =
+        type_->request == nullptr ? request_identity() : identity_of(*this);
+    if (const auto* const id = std::get_if<request_id>(&found)) {
+      return {.id = *id,
+              .operations = type_->request,
+              .ask = ask(),
+              .is_from_watcher = header.sender == sender_kind::watcher};
+    }
+    if (const auto* const keyed = std::get_if<request_key>(&found)) {
+      return {.id = {header.origin}, .operations = type_->request, .ask = ask(), .key = *keyed};
+    }
+    return {.ask = ask()};
+  }
+
+  [[nodiscard]] envelope* take_for(const actor_handle& receiver) noexcept {
+    return addressed_to(receiver, std::move(message_), is_first ? 0 : envelope::from_shard);
+  }
+
+  const parcel_descriptor* type_;
+  std::string id_;
+  sealed_message message_;  // null after a delivery or a drop
+};
 
 }  // namespace
 
@@ -35,95 +101,35 @@ void report_failed_move() noexcept {
   }
 }
 
-message_parcel::message_parcel(const parcel_descriptor& type, const shard_header& route,
-                               std::string&& id, void* message)
-    : shard_parcel(route), type_(type), id_(std::move(id)), message_(message) {
-  is_urgent = type.plain->is_urgent;
-  decode_identity(*this, id_);
-}
-
-message_parcel::~message_parcel() = default;
-
-const std::string& message_parcel::entity() const noexcept { return id_; }
-
-void message_parcel::deliver(const actor_handle& entity) try {
-  const identified_request request = identity();  // before the message is moved
-  envelope* const sealed = seal_for(entity, type_.position);
-  request.operations != nullptr ? post_identified(request, sealed) : post_message(entity, sealed);
-} catch (...) {
-  report_failed_move();
-}
-
-const ask_state* message_parcel::ask() const noexcept {
-  return header.sender == sender_kind::unknown ? nullptr : type_.ask_in(message_);
-}
-
-void message_parcel::deliver_ask(const actor_handle& entity,
-                                 const std::shared_ptr<ask_queue>& queue) {
-  const identified_request request = identity();  // before the message is moved
-  try {
-    post_ask(request, seal_for(entity, type_.position), queue);
-  } catch (...) {
-    report_failed_move();
-    if (queue != nullptr) {
-      queue->note_left();
-    }
-  }
+parcel_ptr make_parcel(const parcel_descriptor& type, const shard_header& route, std::string&& id,
+                       sealed_message message) {
+  return std::make_unique<message_parcel>(type, route, std::move(id), std::move(message));
 }
 
 // Has the steps of `actor_ref<shard_traffic<Protocol>>::tell`.
-void message_parcel::send(const actor_handle& peer) {
-  encode_identity(*this, id_);
-  const auto tag = static_cast<std::uint16_t>(messages_of<shard_control>::size + type_.position);
-  envelope* const open = empty_envelope(peer, tag, *type_.with_route);
+void send_to_peer(const actor_handle& peer, const parcel_descriptor& type,
+                  const shard_header& route, std::string&& id, void* message) {
+  const auto tag = static_cast<std::uint16_t>(messages_of<shard_control>::size + type.position);
+  auto* const open = ::new (allocate_block(type.with_route->bytes)) envelope{
+      nullptr, peer.actor, peer.generation, tag, envelope_kind::message, 0, type.with_route};
   if (peer.table != 0) {
     prepare_message(peer, open);
   }
+  auto* const storage = static_cast<std::byte*>(payload_address(open));
   try {
-    type_.move_routed(payload_address(open), header, id_, message_);
+    type.move(storage + type.offset_in_routed, message);
   } catch (...) {
     withdraw_message(peer, open);
     report_failed_move();
     return;
   }
+  ::new (storage) shard_header(route);
+  ::new (storage + routed_id_offset) std::string(std::move(id));
   post_message(peer, open);
 }
 
 bool is_routed_tell(const void* message) noexcept {
   return sharding::is_tell(*static_cast<const shard_header*>(message));
-}
-
-void message_parcel::drop(const actor_handle& shard, dead_letter_reason reason) try {
-  envelope* const sealed = seal_for(shard, 0);
-  if (!sharding::is_tell(header)) {
-    sealed->flags |= envelope::of_ask;
-  }
-  drop_unsent(sealed, reason);
-} catch (...) {
-  report_failed_move();
-}
-
-identified_request message_parcel::identity() const noexcept {
-  const request_identity found = type_.request == nullptr ? request_identity() : identity_of(*this);
-  if (const auto* const id = std::get_if<request_id>(&found)) {
-    return {.id = *id,
-            .operations = type_.request,
-            .ask = ask(),
-            .is_from_watcher = header.sender == sender_kind::watcher};
-  }
-  if (const auto* const keyed = std::get_if<request_key>(&found)) {
-    return {.id = {header.origin}, .operations = type_.request, .ask = ask(), .key = *keyed};
-  }
-  return {.ask = ask()};
-}
-
-envelope* message_parcel::seal_for(const actor_handle& receiver, std::uint16_t tag) {
-  envelope* const open = empty_envelope(receiver, tag, *type_.plain);
-  block_guard guard(open, type_.plain->bytes);
-  type_.move(payload_address(open), message_);
-  guard.block = nullptr;
-  open->flags = is_first ? 0 : envelope::from_shard;
-  return open;
 }
 
 }  // namespace casty::detail

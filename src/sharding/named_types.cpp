@@ -15,6 +15,7 @@
 #include "runtime/services/system_services.hpp"
 #include "sharding/client_shards.hpp"
 #include "sharding/entity_places.hpp"
+#include "sharding/repeated_request.hpp"
 
 namespace casty::sharding {
 

@@ -10,9 +10,9 @@
 #include <string_view>
 #include <utility>
 
-#include "casty/sharding/detail/repeated_request.hpp"
 #include "core/block_allocator.hpp"
 #include "sharding/crash_suspicion.hpp"
+#include "sharding/repeated_request.hpp"
 #include "sharding/request_attempt.hpp"
 
 namespace casty::sharding {

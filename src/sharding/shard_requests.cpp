@@ -39,8 +39,6 @@ std::uint32_t ticks_until(duration deadline) noexcept {
 
 constexpr auto is_urgent_request = [](const auto& open) { return open.request->is_urgent; };
 
-bool has_key(const repeated_request& request) noexcept { return request.key.schema != 0; }
-
 // Ordinary requests cannot use up the capacity for urgent ones.
 std::size_t limit_for(const repeated_request& request, std::size_t ordinary) noexcept {
   return request.is_urgent ? 2 * ordinary : ordinary;
@@ -158,7 +156,7 @@ void shard_requests::begin_waiting(std::uint64_t epoch) {
 
 void shard_requests::send_overtaken() {
   const auto is_overtaken = [](const open_request& each) {
-    return each.request->is_overtaken && !has_key(*each.request);
+    return each.request->is_overtaken && !each.request->has_key();
   };
   for (const open_request& each : waiting_) {
     if (is_overtaken(each)) {
@@ -203,7 +201,7 @@ void shard_requests::send(std::uint64_t number, open_request& sent, std::uint64_
     sent.ticks_to_wait = UINT32_MAX;
     return;
   }
-  if (has_key(*sent.request)) {
+  if (sent.request->has_key()) {
     detail::set_identity(*attempt, sent.request->key);
   } else {
     detail::set_identity(*attempt, detail::request_id{.number = number, .open_from = oldest});

@@ -9,7 +9,6 @@
 #include <optional>
 #include <string>
 
-#include "casty/sharding/detail/repeated_request.hpp"
 #include "persistence/log/replay_line.hpp"
 #include "persistence/messages/wake_host.hpp"
 #include "runtime/messaging/worker_backlog.hpp"
@@ -18,6 +17,7 @@
 #include "sharding/admission.hpp"
 #include "sharding/late_asks.hpp"
 #include "sharding/parcel_queue.hpp"
+#include "sharding/repeated_request.hpp"
 
 namespace casty::sharding {
 

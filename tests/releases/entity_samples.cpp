@@ -8,6 +8,7 @@
 #include "remote/opcodes.hpp"
 #include "sharding/storage/part_messages.hpp"
 #include "support/bytes.hpp"
+#include "support/request_keys.hpp"
 #include "wallet.hpp"
 
 namespace bank {
@@ -31,7 +32,8 @@ samples entity_samples() {
   made["opcode/late"] = support::text_of(late.view());
 
   std::string entity = "alice";
-  append_key(entity, with_fields(key_of_caller("receipt-17"), bank::KeyedTransfer{"bob", 250}));
+  append_key(entity,
+             support::with_fields(key_of_caller("receipt-17"), bank::KeyedTransfer{"bob", 250}));
   made["key/behind_id"] = entity;
 
   made["schema/shard_call"] = description_of<shard_call>;

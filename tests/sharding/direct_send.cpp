@@ -301,7 +301,7 @@ TEST_CASE("sharding/direct_send: a move that throws in the shard actor loses onl
         lost += seen.numbers.size() == before ? 1 : 0;
       }
     }
-    CHECK(lost >= 3);
+    CHECK(lost == 2);  // the shard actor moves a message once, also for an entity that must start
   });
 }
 

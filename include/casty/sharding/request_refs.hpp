@@ -29,7 +29,7 @@ class exactly_once_ref {
   }
   template <template <class> class Ask, class Message, class Asker, class... Fields>
   [[nodiscard]] auto ask_from(Asker* asker, Fields&&... fields) const {
-    return detail::ask_repeated<Ask, Protocol, Message>(asker, route_, nullptr,
+    return detail::ask_repeated<Ask, Protocol, Message>(asker, route_, {},
                                                         std::forward<Fields>(fields)...);
   }
 

@@ -14,6 +14,7 @@
 #include "runtime/routing/mailbox_marker.hpp"
 #include "runtime/services/system_services.hpp"
 #include "sharding/previous/call_content.hpp"
+#include "sharding/sealed_message.hpp"
 #include "sharding/shard_runner.hpp"
 #include "sharding/wake/captured_reply.hpp"
 #include "sharding/wake/sent_task.hpp"
@@ -25,7 +26,7 @@ namespace {
 // The reply follows when the entity has handled the messages, so a slow entity gets no more.
 // A failure in between, such as that of a write, fails the task, and so becomes a gap.
 void post_publication(const actor_handle& entity, const detail::open_task& posted,
-                      const detail::message_sealer* sealers) {
+                      const detail::parcel_descriptor* const* types) {
   const auto first_count = std::make_shared<std::atomic<std::uint32_t>>(UINT32_MAX);
   const auto note_count = [first_count](std::uint32_t failures) {
     *first_count = std::min(first_count->load(), failures);
@@ -39,7 +40,7 @@ void post_publication(const actor_handle& entity, const detail::open_task& poste
       stored.bytes = each;
       const auto [position, message] = detail::read_message(posted.readers, stored);
       detail::envelope* const sealed =
-          sealers[position](entity, static_cast<std::uint16_t>(position), message.get());
+          detail::addressed_to(entity, detail::seal_moved(*types[position], message.get()), 0);
       if (sealed->operations->is_urgent) {  // it overtakes the first marker
         detail::read_failures(entity, note_count);
       }
@@ -62,11 +63,11 @@ void post_publication(const actor_handle& entity, const detail::open_task& poste
 class task_parcel final : public shard_parcel {
  public:
   task_parcel(shard_header route, std::string entity, detail::open_task&& posted,
-              const detail::message_sealer* sealers, const actor_handle& shard_actor)
+              const detail::parcel_descriptor* const* types, const actor_handle& shard_actor)
       : shard_parcel(route),
         entity_(std::move(entity)),
         task_(std::make_shared<detail::open_task>(std::move(posted))),
-        sealers_(sealers),
+        types_(types),
         shard_actor_(shard_actor) {
     is_repeated = true;
     const bool sends_message = order() != nullptr && order()->sends_message();
@@ -84,7 +85,7 @@ class task_parcel final : public shard_parcel {
     }
     const bool is_visit =
         task_->is<detail::rebuild_task>() || (order() != nullptr && order()->reads_state());
-    is_publication() ? post_publication(entity, *task_, sealers_)
+    is_publication() ? post_publication(entity, *task_, types_)
                      : detail::post_task(entity, std::move(task_), is_urgent);
     if (is_visit) {  // otherwise a walk or a dump would load all entities into memory
       detail::post_marker(entity, [to = shard_actor_, id = entity_](std::uint32_t /*failures*/) {
@@ -133,7 +134,7 @@ class task_parcel final : public shard_parcel {
 
   std::string entity_;
   std::shared_ptr<detail::open_task> task_;
-  const detail::message_sealer* sealers_;
+  const detail::parcel_descriptor* const* types_;
   actor_handle shard_actor_;
   std::optional<duration> deadline_;  // only for the message of an operator
 };
@@ -187,7 +188,7 @@ void route_task(shard_runner& runner, shard_header header, std::string entity,
   const bool is_urgent = order != nullptr && order->sends_message() &&
                          is_urgent_message(runner.type().protocol, order->message_name);
   auto parcel = std::make_unique<task_parcel>(header, std::move(entity), std::move(posted),
-                                              runner.type().protocol.sealers, runner.self());
+                                              runner.type().protocol.parcels, runner.self());
   parcel->is_urgent = is_urgent;
   is_ordered ? runner.order().receive(std::move(parcel))
              : runner.logic().receive(std::move(parcel));

@@ -11,6 +11,7 @@
 
 #include <doctest/doctest.h>
 
+#include "support/request_keys.hpp"
 #include "support/till_kit.hpp"
 
 namespace compared_fields_test {
@@ -62,7 +63,7 @@ listener_ref new_listener(casty::actor_system& system) {
   return system.spawn(behaviors::receive<Tick>([](Tick /*m*/) { return behaviors::same; }));
 }
 
-request_key key_of(const auto& message) { return casty::detail::with_fields({}, message); }
+request_key key_of(const auto& message) { return support::with_fields({}, message); }
 
 std::vector<Batch> different_batches(const listener_ref& ref) {
   std::vector<Batch> made(1);

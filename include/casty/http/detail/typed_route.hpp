@@ -160,6 +160,20 @@ void answer_with(future<Reply> asked, const http_answer& answer) {
   });
 }
 
+/// Describes a request that the gateway sends until it has a reply.
+struct repeated_route {
+  const retry_descriptor* retry;
+  const reply_operations* reply;
+  void (*decode)(void* to, wire::input_archive& fields);
+  void (*answer)(ask_state* ask, const http_answer& answer);  // takes over the ask
+};
+void ask_decoded(wire::input_archive& fields, const http_call& call, const repeated_route& type);
+
+template <bool IsRead, class Reply>
+void answer_ask(ask_state* ask, const http_answer& answer) {
+  detail::answer_with<IsRead>(ask_access::make<future<Reply>>(ask), answer);
+}
+
 template <class Protocol, class Message>
 class typed_route {
  public:
@@ -167,10 +181,10 @@ class typed_route {
   [[nodiscard]] static http_route make() {
     http_route made{{wire::description_of<Message>, &wire::detail::names_of<Message>::value},
                     is_verdict<reply_of<Message>>,
-                    &ask<true>,
+                    &ask_once,
                     nullptr};
     if constexpr (HasPlainAsk) {
-      made.ask_plainly = &ask<false>;
+      made.ask_plainly = &ask_plainly;
     }
     if constexpr (declared_read_only<Message>) {
       made.is_read = true;
@@ -192,22 +206,30 @@ class typed_route {
     Message message;
   };
 
-  template <bool IsRepeated>
-  static void ask(wire::input_archive& fields, const http_call& call) {
-    addressed request{wire::detail::maker<Message>::make(fields)};
-    detail::check_fields_are_read(fields);
-    if constexpr (IsRepeated) {
-      detail::answer_with<declared_read_only<Message>>(
-          detail::ask_repeated<future, Protocol, Message>(call.system, call.route, call.key,
-                                                          request_lambda<addressed>{request}),
-          call.answer);
-    } else {
-      const auto entity = entity_access::in_shard<Protocol>(call.route.shard, call.route.id);
-      detail::answer_with<declared_read_only<Message>>(
-          entity.template ask_from<future, Message>(call.system, request_lambda<addressed>{request})
-              .within(call.route.deadline),
-          call.answer);
+  static void decode(void* to, wire::input_archive& fields) {
+    ::new (to) Message(detail::decode_shared<Message>(fields));
+  }
+
+  static void ask_once([[maybe_unused]] wire::input_archive& fields, const http_call& call) {
+    if constexpr (can_be_repeated<Message>) {
+      static constexpr repeated_route type{
+          &retry_descriptor_of<Protocol, Message>,
+          &entity_reply_operations_of<reply_of<Message>, Message>, &decode,
+          &answer_ask<declared_read_only<Message>, reply_of<Message>>};
+      detail::ask_decoded(fields, call, type);
+    } else {  // for its diagnostic
+      (void)detail::ask_repeated<future, Protocol, Message>(call.system, call.route, {});
     }
+  }
+
+  static void ask_plainly(wire::input_archive& fields, const http_call& call) {
+    addressed request{detail::decode_shared<Message>(fields)};
+    detail::check_fields_are_read(fields);
+    const auto entity = entity_access::in_shard<Protocol>(call.route.shard, call.route.id);
+    detail::answer_with<declared_read_only<Message>>(
+        entity.template ask_from<future, Message>(call.system, request_lambda<addressed>{request})
+            .within(call.route.deadline),
+        call.answer);
   }
 };
 

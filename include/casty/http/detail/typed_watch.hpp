@@ -54,7 +54,7 @@ void watch_and_read(wire::input_archive& fields, const http_watch_call* call) {
     return std::move(message);
   };
   pending<reply_type> asked = detail::ask_repeated<pending, Protocol, Message>(
-      ref_access::get(watcher).actor, call->route, nullptr,
+      ref_access::get(watcher).actor, call->route, {},
       request_lambda<decltype(addressed)>{addressed});
   call->watcher.pipe_to_self(std::move(asked), [to = call->readings](result<reply_type> reply) {
     try {

@@ -99,9 +99,15 @@ struct delivery_writer {
                                   const wire::detail::stored_labels& local,
                                   void* (*make)(wire::input_archive& from));
 
+/// Not inlined, so that shard actors, outboxes and gateways share one decoder for each message.
+template <class Message>
+[[nodiscard, gnu::noinline]] Message decode_shared(wire::input_archive& from) {
+  return wire::detail::maker<Message>::make(from);
+}
+
 template <class Message>
 [[nodiscard]] void* make_sendable(wire::input_archive& from) {
-  return new Message(wire::detail::maker<Message>::make(from));
+  return new Message(detail::decode_shared<Message>(from));
 }
 
 template <class Message>

@@ -6,12 +6,13 @@
 
 #include <atomic>
 #include <memory>
+#include <string>
 #include <string_view>
 #include <type_traits>
 
 #include "casty/meta/copyable.hpp"
-#include "casty/sharding/detail/repeated_request.hpp"
 #include "casty/sharding/detail/request_reply.hpp"
+#include "casty/sharding/detail/retry_descriptor.hpp"
 
 namespace casty::detail {
 
@@ -22,10 +23,9 @@ using hosted_flag = std::shared_ptr<const std::atomic<bool>>;
 void share_hosted_flag(system_services* system, std::string_view type, hosted_flag& flag);
 [[nodiscard]] bool is_hosted_shard(system_services* system, const actor_handle& shard);
 
-/// Gives the ask the default deadline of a request, and passes the request to its shard actor.
-void start_hosted_ask(ask_state* ask, const actor_handle& shard,
-                      std::unique_ptr<repeated_request> request, sender_kind sender,
-                      bool is_urgent);
+/// Gives the ask the default deadline of a request, and sends the request, which it moves from.
+void start_hosted_ask(ask_state* ask, const actor_handle& shard, const std::string& id,
+                      sender_kind sender, const retry_descriptor& type, void* request);
 
 /// Logs that a request through a hosted ref is sent only once, unless `is_logged` is set already.
 void log_single_attempt(const actor_handle& shard, std::string_view request,

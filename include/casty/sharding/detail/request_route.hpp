@@ -4,17 +4,17 @@
 /// Includes cereal.
 #pragma once
 
-#include <memory>
+#include <cstdint>
 #include <string>
 #include <string_view>
-#include <type_traits>
 #include <utility>
 
 #include "casty/core/detail/diagnostic.hpp"
 #include "casty/runtime/context.hpp"
 #include "casty/sharding/detail/compared_fields.hpp"
 #include "casty/sharding/detail/entity_ask.hpp"
-#include "casty/sharding/detail/typed_request.hpp"
+#include "casty/sharding/detail/retry_descriptor.hpp"
+#include "casty/sharding/detail/shard_messages.hpp"
 
 namespace casty {
 
@@ -62,9 +62,20 @@ struct request_route {
 /// @throws  `casty::error` with bad_argument if the system is not a node.
 [[nodiscard]] actor_handle find_named_shard(system_services* system, const named_type& type,
                                             std::string_view id);
-/// For a request that has found no shard. A client opens the type; a member fails the request.
-void start_named_request(system_services* system, const named_type& type,
-                         std::unique_ptr<repeated_request> request);
+/// The shard of the route, or else the result of `find_named_shard`.
+[[nodiscard]] actor_handle shard_of_route(system_services* system, const request_route& route);
+
+/// How one request is sent.
+struct request_sending {
+  system_services* system;
+  const request_route* route;
+  actor_handle shard;  // the result of `shard_of_route`
+  request_key key;     // without a hash for `exactly_once`
+  sender_kind sender;
+};
+/// Gives the ask the deadline of the route, and sends the request, which it moves from.
+void send_repeated(ask_state* ask, const request_sending& sending, const retry_descriptor& type,
+                   void* request);
 
 /// Sets the hash of the key.
 ///
@@ -72,11 +83,9 @@ void start_named_request(system_services* system, const named_type& type,
 [[nodiscard]] request_key key_of_caller(std::string_view key);
 
 /// Completes a key with the schema and the hash of its request.
-template <class Message>
-[[nodiscard]] request_key with_fields(request_key key, const Message& request) {
-  const hashed_fields fields =
-      detail::hash_first_fields<Message>(__builtin_addressof(request), all_fields);
-  key.schema = fields.schema(wire::fingerprint_of<Message>);
+[[nodiscard]] inline request_key with_hash(request_key key, const hashed_fields& fields,
+                                           std::uint64_t fingerprint) noexcept {
+  key.schema = fields.schema(fingerprint);
   key.fields = fields.hash;
   return key;
 }
@@ -88,10 +97,9 @@ template <class Message>
   return detail::system_of(asker);
 }
 
-/// @param key  A `request_key`; null, or one without a hash, for `exactly_once`.
-template <template <class> class Ask, class Protocol, class Message, class Asker, class Key,
-          class... Fields>
-[[nodiscard]] auto ask_repeated(Asker* asker, const request_route& route, const Key& key,
+/// @param key  Without a hash for `exactly_once`.
+template <template <class> class Ask, class Protocol, class Message, class Asker, class... Fields>
+[[nodiscard]] auto ask_repeated(Asker* asker, const request_route& route, const request_key& key,
                                 Fields&&... fields) {
   if constexpr (!can_be_copied<Message>) {
     exactly_once_needs_a_request_that_can_be_copied<Message>::see();
@@ -100,27 +108,11 @@ template <template <class> class Ask, class Protocol, class Message, class Asker
     exactly_once_needs_a_reply_that_can_be_stored<reply_of<Message>>::see();
     return ask_access::make<refused<Ask, Message>>(nullptr);
   } else {
-    const actor_handle shard =
-        route.type.protocol == nullptr
-            ? route.shard
-            : detail::find_named_shard(detail::system_of_asker(asker), route.type, route.id);
+    system_services* const system = detail::system_of_asker(asker);
+    const actor_handle shard = detail::shard_of_route(system, route);
     const auto send = [&](ask_state* ask, Message&& request) {
-      detail::set_timeout(ask, route.deadline);
-      request_key complete;
-      if constexpr (std::is_same_v<Key, request_key>) {
-        complete = (key.high | key.low) == 0 ? key : detail::with_fields(key, request);
-      }
-      std::unique_ptr<repeated_request> sent(
-          new typed_request<Protocol, Message>(route.id, std::move(request), route.deadline));
-      sent->sender = detail::kind_of_asker(asker);
-      sent->key = complete;
-      sent->is_urgent = marked_urgent<Message>;
-      sent->is_ordinary = route.type.protocol != nullptr && !marked_urgent<Message>;
-      if (shard.actor != nullptr) {
-        detail::start_request(shard, std::move(sent));
-      } else {
-        detail::start_named_request(detail::system_of_asker(asker), route.type, std::move(sent));
-      }
+      detail::send_repeated(ask, {system, &route, shard, key, detail::kind_of_asker(asker)},
+                            retry_descriptor_of<Protocol, Message>, __builtin_addressof(request));
     };
     return detail::ask_entity<Ask, Message>(asker, shard, route.id, send,
                                             std::forward<Fields>(fields)...);

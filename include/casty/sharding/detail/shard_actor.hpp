@@ -35,30 +35,8 @@ void destroy_runner(void* slot) noexcept;
 [[nodiscard]] const actor_handle* entity_for_request(sharding::shard_runner& runner,
                                                      const shard_header& header,
                                                      const std::string& id);
-[[nodiscard]] const actor_handle* peer_for(sharding::shard_runner& runner, shard_header& header,
-                                           const std::string& id);
-// `sent` is the payload of the current message if that is of a send, and otherwise null.
-void receive_parcel(sharding::shard_runner& runner, parcel_ptr parcel, const void* sent = nullptr);
-
-// Not inline, so that the path to a local entity saves few registers.
-template <class Protocol, class Message>
-[[gnu::noinline]] void route_further(void* slot, routed<Message>& message, bool is_send) {
-  sharding::shard_runner& runner = *runner_slot::stored_in(slot);
-  parcel_ptr parcel;
-  try {
-    if (const actor_handle* const peer =
-            is_send ? nullptr : detail::peer_for(runner, message.header, message.entity)) {
-      ref_access::make<shard_traffic<Protocol>>(*peer).tell(std::move(message));
-      return;
-    }
-    parcel = parcel_of<Protocol, Message>::descriptor.pack(
-        message.header, std::move(message.entity), __builtin_addressof(message.message));
-  } catch (...) {
-    detail::report_failed_move();
-    return;
-  }
-  detail::receive_parcel(runner, std::move(parcel), is_send ? &message : nullptr);
-}
+// Takes the message of an envelope with a `routed` to a peer, or into the queues of the shard.
+void route_further(sharding::shard_runner& runner, envelope* incoming);
 
 template <class Protocol, class Message>
 [[nodiscard]] step handle_routed(cell* /*self*/, void* slot, envelope* incoming) {
@@ -67,7 +45,7 @@ template <class Protocol, class Message>
   const actor_handle* const entity =
       find(*runner_slot::stored_in(slot), message.header, message.entity);
   if (entity == nullptr || incoming->is_of_send()) {
-    detail::route_further<Protocol>(slot, message, incoming->is_of_send());
+    detail::route_further(*runner_slot::stored_in(slot), incoming);
   } else {
     constexpr unsigned position = meta::index_of<messages_of<Protocol>, Message>;
     try {
@@ -84,15 +62,6 @@ template <class Protocol, class Message>
   return step::same;
 }
 
-// Moves the result of a `message_reader` into an envelope.
-using message_sealer = envelope* (*)(const actor_handle& to, std::uint16_t tag, void* message);
-template <class Message>
-[[nodiscard]] envelope* seal_decoded(const actor_handle& to, std::uint16_t tag, void* message) {
-  return detail::seal_with<Message>(to, tag, [message](void* storage) {
-    ::new (storage) Message(std::move(*static_cast<Message*>(message)));
-  });
-}
-
 // The handlers, in the order of `shard_messages`.
 template <class Protocol, class Messages = messages_of<Protocol>>
 struct shard_handlers;
@@ -102,10 +71,8 @@ struct shard_handlers<Protocol, meta::type_list<Messages...>> {
       {nullptr, &destroy_runner, nullptr, nullptr},
       {&handle_shard_flush, &handle_shard_flushed, &handle_shard_call, &handle_shard_event,
        &handle_routed<Protocol, Messages>...}};
-  static constexpr std::array<message_sealer, sizeof...(Messages)> sealers{
-      &seal_decoded<Messages>...};
   static constexpr std::array<const parcel_descriptor*, sizeof...(Messages)> parcels{
-      &parcel_of<Protocol, Messages>::descriptor...};
+      &parcel_descriptor_of<Protocol, Messages>...};
 };
 
 /// Everything that shard actors need of the protocol of their entities.
@@ -116,8 +83,7 @@ struct shard_protocol {
   const wire::protocol_descriptor* traffic;
   const behavior_operations* operations;  // of a shard actor
   message_readers readers;
-  const message_sealer* sealers;            // one for each reader
-  const parcel_descriptor* const* parcels;  // likewise
+  const parcel_descriptor* const* parcels;  // one for each reader
 };
 
 template <class Protocol>
@@ -130,7 +96,6 @@ template <class Protocol>
           &wire::detail::descriptor_of<traffic>(),
           &shard_handlers<Protocol>::table.operations,
           detail::delivery_readers(messages_of<Protocol>{}),
-          shard_handlers<Protocol>::sealers.data(),
           shard_handlers<Protocol>::parcels.data()};
 }
 

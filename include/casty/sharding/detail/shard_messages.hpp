@@ -16,8 +16,9 @@
 #include "casty/actor.hpp"
 #include "casty/core/detail/shared_function.hpp"
 #include "casty/remote/detail/protocol_descriptor.hpp"
+#include "casty/sharding/detail/delivery_codec.hpp"
 #include "casty/sharding/detail/entity_ask.hpp"
-#include "casty/sharding/detail/message_parcel.hpp"
+#include "casty/sharding/detail/parcel_descriptor.hpp"
 #include "casty/sharding/detail/shard_parcel.hpp"
 #include "casty/wire/schema.hpp"
 
@@ -137,7 +138,8 @@ struct maker<casty::detail::routed<Message>> {
     casty::detail::shard_header header;
     std::string entity;
     casty::detail::begin_routed(from, header, entity);
-    casty::detail::routed<Message> made{header, std::move(entity), maker<Message>::make(from)};
+    casty::detail::routed<Message> made{header, std::move(entity),
+                                        casty::detail::decode_shared<Message>(from)};
     from.leave();
     return made;
   }

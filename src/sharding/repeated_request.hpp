@@ -11,7 +11,9 @@
 
 #include "casty/core/duration.hpp"
 #include "casty/core/error.hpp"
+#include "casty/sharding/detail/retry_descriptor.hpp"
 #include "casty/sharding/detail/shard_parcel.hpp"
+#include "sharding/sealed_message.hpp"
 
 namespace casty::sharding {
 struct ordered_entity;
@@ -19,17 +21,22 @@ struct ordered_entity;
 
 namespace casty::detail {
 
-/// Long enough for a failover.
-inline constexpr duration default_request_deadline = duration::seconds(15);
+struct named_type;
 
 /// A request with its asker.
 class repeated_request {
  public:
-  repeated_request(std::string&& entity, duration time) noexcept
-      : deadline(time), entity_(std::move(entity)) {}
+  repeated_request(const retry_descriptor& type, std::string entity, sealed_message request,
+                   duration time) noexcept
+      : deadline(time),
+        is_urgent(type.parcel->plain->is_urgent),
+        type_(&type),
+        entity_(std::move(entity)),
+        request_(std::move(request)),
+        caller_(type.parcel->ask_in(payload_address(request_.get()))) {}
   repeated_request(const repeated_request&) = delete;
   repeated_request& operator=(const repeated_request&) = delete;
-  virtual ~repeated_request();
+  ~repeated_request();
 
   [[nodiscard]] static void* operator new(std::size_t bytes) {
     return allocate_block(static_cast<std::uint32_t>(bytes));
@@ -39,20 +46,23 @@ class repeated_request {
   }
 
   [[nodiscard]] const std::string& entity() const noexcept { return entity_; }
+  [[nodiscard]] const retry_descriptor& type() const noexcept { return *type_; }
+  [[nodiscard]] bool has_key() const noexcept { return key.schema != 0; }
+  /// Returns a copy of the request without a `reply_to`.
+  [[nodiscard]] sealed_message copy();
   /// Returns a copy to be sent, with an ask of the shard actor. The caller pipes that ask to the
   /// shard actor, and manages its timeout.
   ///
   /// @thread  The one of the shard actor.
-  [[nodiscard]] virtual parcel_ptr attempt(const actor_handle& shard,
-                                           const shard_header& header) = 0;
+  [[nodiscard]] parcel_ptr attempt(const actor_handle& shard, const shard_header& header);
   /// Moves the request into a plain ask of its caller.
-  [[nodiscard]] virtual parcel_ptr take_plain_ask(const shard_header& header) = 0;
+  [[nodiscard]] parcel_ptr take_plain_ask(const shard_header& header);
   /// Of the caller.
-  [[nodiscard]] virtual const ask_state* ask() const noexcept = 0;
+  [[nodiscard]] const ask_state* ask() const noexcept { return caller_; }
   /// An estimate of its memory.
-  [[nodiscard]] virtual std::size_t bytes() const noexcept = 0;
+  [[nodiscard]] std::size_t bytes() const noexcept;
   /// Moves the reply to an attempt to the caller.
-  virtual void pass_reply_on(ask_state* attempt) = 0;
+  void pass_reply_on(ask_state* attempt) noexcept;
   /// With the reason of the current `reason_scope`.
   void fail(errc failure, failure_facts facts = {}) const noexcept;
   /// Replaces the default deadline if the caller has chosen a longer timeout with `within`, which
@@ -65,7 +75,7 @@ class repeated_request {
   /// It was sent by name or through a hosted ref, and is not urgent. Later tells wait for it, and
   /// it fails at once while the queue of its sender stands.
   bool is_ordinary = false;
-  bool is_urgent = false;
+  bool is_urgent;
   bool replaces_plain_ask = false;  // so it waits in a burst
   bool is_overtaken = false;        // by a later message, so it gets no further attempt
   request_key key = {};
@@ -81,11 +91,17 @@ class repeated_request {
   sharding::ordered_entity* ordered = nullptr;  // has the list; null for the unsorted one
 
  private:
+  const retry_descriptor* type_;
   std::string entity_;
+  sealed_message request_;   // with the `reply_to` of the caller
+  const ask_state* caller_;  // null once that `reply_to` is gone
 };
 
-/// Passes a request to the shard actor of its entity on this node.
+/// Sends a request through the shard of its entity on this node.
 void start_request(const actor_handle& shard, std::unique_ptr<repeated_request> request,
                    std::uint64_t sender = local_sender());
+/// For a request that has found no shard. A client opens the type; a member fails the request.
+void start_named_request(system_services* system, const named_type& type,
+                         std::unique_ptr<repeated_request> request);
 
 }  // namespace casty::detail
