@@ -89,7 +89,9 @@ std::optional<counted_asks> ask_gate::admit(bool is_urgent, const actor_handle& 
     return counted_asks();
   }
   const duration now = host_->limits().now();
-  if (refusal(&running, asks, now)) {
+  const bool replays =
+      asks != nullptr && (asks->replay_ticket() != 0 || asks->replay_work() != duration());
+  if (replays || refusal(&running, asks, now)) {
     return std::nullopt;
   }
   add(asks, now);

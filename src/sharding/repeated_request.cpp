@@ -42,6 +42,11 @@ void repeated_request::pass_reply_on(ask_state* attempt) noexcept try {
   report_failed_move();  // the ask of the caller has failed
 }
 
+void repeated_request::end_with_reply(reply_shortcut* self, ask_state* attempt) noexcept {
+  const std::unique_ptr<repeated_request> ended(static_cast<repeated_request*>(self));
+  ended->pass_reply_on(attempt);
+}
+
 void repeated_request::fail(errc failure, failure_facts facts) const noexcept {
   if (const ask_state* const caller = ask()) {
     fail_ask(caller, failure, facts, reason_scope::current());

@@ -13,6 +13,7 @@
 #include "casty/core/error.hpp"
 #include "casty/sharding/detail/retry_descriptor.hpp"
 #include "casty/sharding/detail/shard_parcel.hpp"
+#include "runtime/messaging/reply_shortcut.hpp"
 #include "sharding/sealed_message.hpp"
 
 namespace casty::sharding {
@@ -23,12 +24,13 @@ namespace casty::detail {
 
 struct named_type;
 
-/// A request with its asker.
-class repeated_request {
+/// A request with its asker. As a shortcut, it passes the reply on, and deletes itself.
+class repeated_request final : public reply_shortcut {
  public:
   repeated_request(const retry_descriptor& type, std::string entity, sealed_message request,
                    duration time) noexcept
-      : deadline(time),
+      : reply_shortcut{&end_with_reply},
+        deadline(time),
         is_urgent(type.parcel->plain->is_urgent),
         type_(&type),
         entity_(std::move(entity)),
@@ -91,6 +93,8 @@ class repeated_request {
   sharding::ordered_entity* ordered = nullptr;  // has the list; null for the unsorted one
 
  private:
+  static void end_with_reply(reply_shortcut* self, ask_state* attempt) noexcept;
+
   const retry_descriptor* type_;
   std::string entity_;
   sealed_message request_;   // with the `reply_to` of the caller
@@ -100,6 +104,10 @@ class repeated_request {
 /// Sends a request through the shard of its entity on this node.
 void start_request(const actor_handle& shard, std::unique_ptr<repeated_request> request,
                    std::uint64_t sender = local_sender());
+/// Sends the first attempt within the turn of the caller, and takes the request, if it can: see
+/// `direct_requests`.
+[[nodiscard]] bool start_directly(const actor_handle& shard,
+                                  std::unique_ptr<repeated_request>& request) noexcept;
 /// For a request that has found no shard. A client opens the type; a member fails the request.
 void start_named_request(system_services* system, const named_type& type,
                          std::unique_ptr<repeated_request> request);

@@ -71,6 +71,10 @@ class request_order {
   void remove_expired() noexcept;
   void clear() noexcept { requests_.clear(); }
   [[nodiscard]] std::size_t size() const noexcept { return requests_.size(); }
+  [[nodiscard]] bool has_request_to(std::string_view entity) const noexcept {
+    const auto first = requests_.lower_bound(key{entity, 0});
+    return first != requests_.end() && first->first.first == entity;
+  }
   [[nodiscard]] std::uint64_t oldest_number(std::string_view entity) const noexcept {
     return requests_.lower_bound(key{entity, 0})->first.second;
   }

@@ -72,6 +72,7 @@ void send_order::sort_requests() {
 }
 
 bool send_order::must_wait(std::uint64_t sender, std::string_view id) noexcept try {
+  adopt_direct();
   sort_requests();
   const ordered_entity* const entity = find(id);
   return entity != nullptr && (!entity->waiting.empty() || entity->open_counts.contains(sender));
@@ -79,16 +80,28 @@ bool send_order::must_wait(std::uint64_t sender, std::string_view id) noexcept t
   return true;  // `receive` tries again
 }
 
-void send_order::pass_on(std::unique_ptr<repeated_request> request, ordered_entity* entity) {
+void send_order::enter(repeated_request& request, ordered_entity* entity) {
   // An entity of the other form may stash an `exactly_once` request until a later tell.
-  if (request->is_ordinary) {
+  if (request.is_ordinary) {
     if (entity != nullptr) {
-      ++entity->open_counts[request->origin];
-      request->ordered = entity;
+      ++entity->open_counts[request.origin];
+      request.ordered = entity;
     }
-    link_request(*request, entity == nullptr ? unsorted_ : entity->open);
+    link_request(request, entity == nullptr ? unsorted_ : entity->open);
   }
+}
+
+void send_order::pass_on(std::unique_ptr<repeated_request> request, ordered_entity* entity) {
+  enter(*request, entity);
   shard_.repeat(std::move(request));
+}
+
+void send_order::adopt_each_direct() {
+  direct_.hand_over([this](std::uint64_t number, std::unique_ptr<repeated_request> request,
+                           const detail::ask_state* attempt) {
+    enter(*request, nullptr);
+    shard_.adopt(number, std::move(request), attempt);
+  });
 }
 
 void send_order::start(std::unique_ptr<repeated_request> request) {

@@ -106,13 +106,34 @@ bool shard_requests::may_begin(const repeated_request& request,
 // The first number is computed from the epoch of the shard, which also grows when the cluster is
 // founded again. So new numbers are greater than the numbers in journals, although members get the
 // same ids again.
-void shard_requests::begin(open_request&& request, std::uint64_t epoch) {
+std::uint64_t shard_requests::next_number(std::uint64_t epoch) noexcept {
   ++last_number_;
   if (std::exchange(is_new_session_, false)) {
     last_number_ = std::max(last_number_, epoch << detail::request_number_shift);
   }
-  CASTY_CHECK(open_.empty() || open_.rbegin()->first < last_number_, "request numbers grow");
-  const auto begun = open_.emplace_hint(open_.end(), last_number_, std::move(request));
+  return last_number_;
+}
+
+bool shard_requests::may_start_directly(std::string_view entity,
+                                        std::uint64_t epoch) const noexcept {
+  return is_ticking_ && epoch != 0 && waiting_.empty() && refused_.empty() &&
+         (open_.empty() || (open_.size() < open_max && !order_.has_request_to(entity)));
+}
+
+void shard_requests::adopt(std::uint64_t number, std::unique_ptr<repeated_request> request,
+                           const detail::ask_state* attempt, std::uint64_t epoch) {
+  CASTY_CHECK(!order_.has_request_to(request->entity()), "a direct request is the only one");
+  const std::uint32_t ticks = ticks_until(request->deadline - request->waited);
+  const auto adopted = open_.emplace_hint(
+      open_.end(), number, open_request{.request = std::move(request), .ticks_left = ticks});
+  (void)order_.add(number, adopted->second);
+  note_attempt(adopted->second, attempt, epoch);
+}
+
+void shard_requests::begin(open_request&& request, std::uint64_t epoch) {
+  const std::uint64_t number = next_number(epoch);
+  CASTY_CHECK(open_.empty() || open_.rbegin()->first < number, "request numbers grow");
+  const auto begun = open_.emplace_hint(open_.end(), number, std::move(request));
   if (order_.is_in_turn(order_.add(begun->first, begun->second))) [[likely]] {
     send(begun->first, begun->second, epoch);
   } else {
@@ -208,14 +229,19 @@ void shard_requests::send(std::uint64_t number, open_request& sent, std::uint64_
   }
   const detail::ask_state* const ask = attempt->ask();
   host_.pipe_attempt(number, ask);
-  sent.attempt = request_attempt(ask);
+  note_attempt(sent, ask, epoch);
+  route_(std::move(attempt));
+}
+
+void shard_requests::note_attempt(open_request& sent, const detail::ask_state* attempt,
+                                  std::uint64_t epoch) {
+  sent.attempt = request_attempt(attempt);
   sent.attempt.follow(sent.request->ask());
   sent.suspicion.begin_attempt(owners_);
   sent.epoch = epoch;
   sent.path = order_.path();
   sent.setback = request_setback::none;
   sent.ticks_to_wait = ticks_of_first_silence << std::min(sent.silences, doublings_max);
-  route_(std::move(attempt));
 }
 
 bool shard_requests::end_attempt(open_request& open, errc failure) {
@@ -434,7 +460,8 @@ void shard_requests::tick(std::uint64_t epoch) {
       std::ranges::any_of(open_, [](const auto& each) { return each.second.attempt.is(nullptr); });
   begin_waiting(epoch);
   check_invariants();
-  is_ticking_ = !open_.empty() || !refused_.empty() || !waiting_.empty();
+  is_ticking_ = std::exchange(has_direct_traffic_, false) || !open_.empty() || !refused_.empty() ||
+                !waiting_.empty();
   if (is_ticking_) {
     host_.wake_after(shard_timer::requests, tick_time);
   }

@@ -110,6 +110,10 @@ class shard_runner final : public shard_host {
   /// False if a later owner of the data shard has sent a publication already.
   [[nodiscard]] bool admit_publication(const std::string& data_shard, std::uint64_t epoch);
 
+  /// Opens the ask of a direct request's attempt, which takes the request as its shortcut.
+  [[nodiscard]] detail::ask_state* open_direct_attempt(std::uint64_t number,
+                                                       std::unique_ptr<repeated_request> request);
+
   // shard_host
   [[nodiscard]] actor_handle start_entity(const std::string& id, std::uint64_t run,
                                           unsigned failed_starts) override;

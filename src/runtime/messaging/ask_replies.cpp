@@ -13,6 +13,7 @@
 #include "runtime/messaging/fan_out.hpp"
 #include "runtime/messaging/limited_log.hpp"
 #include "runtime/messaging/reply_gate.hpp"
+#include "runtime/messaging/reply_shortcut.hpp"
 #include "runtime/state/own_messages.hpp"
 
 namespace casty::detail {
@@ -83,10 +84,25 @@ namespace {
   }
 }
 
+// An actor that defers its replies would hold back the reply that the shortcut passes on.
+[[nodiscard]] bool takes_shortcut(ask_state* block) noexcept {
+  reply_shortcut* const shortcut =
+      has_reply(block) && holding_actor() == nullptr ? claim_shortcut(block) : nullptr;
+  if (shortcut == nullptr) {
+    return false;
+  }
+  shortcut->take(shortcut, block);
+  destroy_reply(block);
+  if (was_last_reference(block)) {
+    release_holder(block);
+  }
+  return true;
+}
+
 // All cases of `send_reply`. Not inlined: the common case needs no stack frame.
 [[gnu::noinline]] void send_reply_slowly(ask_state* block) noexcept {
   if (__atomic_load_n(&block->holders, __ATOMIC_RELAXED) > holder_bits::holders) {
-    if (!pass_gates(block)) {
+    if (!pass_gates(block) || takes_shortcut(block)) {
       return;
     }
   }
