@@ -163,6 +163,12 @@ planted = {
     'support': 'entities',
     'has_bugs_inside': true,
   },
+  'direct_requests': {
+    'test': '../sharding/direct_requests_planted_bugs.cpp',
+    'units': ['sharding'],
+    'support': 'entities',
+    'has_bugs_inside': true,
+  },
   'ddata': {
     'test': '../ddata/shard/data_shard_planted_bugs.cpp',
     'units': ['ddata'],
