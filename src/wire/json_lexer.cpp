@@ -1,6 +1,5 @@
 #include "wire/json_lexer.hpp"
 
-#include <algorithm>
 #include <charconv>
 #include <cstddef>
 #include <iterator>
@@ -8,6 +7,7 @@
 #include <boost/locale/utf.hpp>
 
 #include "core/utf8.hpp"
+#include "wire/plain_text.hpp"
 
 namespace casty::wire {
 
@@ -15,18 +15,6 @@ namespace {
 
 void append_character(std::string& to, unsigned code) {
   boost::locale::utf::utf_traits<char>::encode(code, std::back_inserter(to));
-}
-
-// Counts the leading bytes of a string's content that stand for themselves, and need no decoding.
-std::size_t length_of_plain_ascii(std::string_view text) noexcept {
-  std::size_t length = 0;
-  for (const char letter : text) {
-    if (letter < ' ' || letter > '~' || letter == '"' || letter == '\\') {
-      break;
-    }
-    ++length;
-  }
-  return length;
 }
 
 // Explains the usual mistakes of people and of JSON libraries.
@@ -58,54 +46,46 @@ json_lexer::json_lexer(std::string_view json) noexcept : json_(json), left_(json
   (void)take_at_once("\xEF\xBB\xBF");
 }
 
-bool json_lexer::is_at_end() noexcept {
-  left_.remove_prefix(std::min(left_.find_first_not_of(" \t\r\n"), left_.size()));
-  return left_.empty();
+void json_lexer::throw_expected(std::string_view wanted) const {
+  throw json_mistake{"expected " + std::string(wanted) +
+                     (left_.empty() ? ", but the text ends"
+                                    : " at byte " + std::to_string(json_.size() - left_.size())) +
+                     hint_for(json_, left_, wanted)};
 }
 
-bool json_lexer::is_at_text() noexcept { return !is_at_end() && left_.front() == '"'; }
-
-bool json_lexer::take_at_once(std::string_view token) noexcept {
-  const bool is_next = left_.starts_with(token);
-  left_.remove_prefix(is_next ? token.size() : 0);
-  return is_next;
+[[gnu::always_inline]] inline std::string_view json_lexer::take_plain_text() noexcept {
+  const std::string_view plain = left_.substr(0, length_of_plain_text(left_));
+  left_.remove_prefix(plain.size());
+  return plain;
 }
 
-bool json_lexer::take(std::string_view token) noexcept {
-  return !is_at_end() && take_at_once(token);
-}
-
-void json_lexer::require(bool is_met, std::string_view wanted) const {
-  if (!is_met) {
-    throw json_mistake{"expected " + std::string(wanted) +
-                       (left_.empty() ? ", but the text ends"
-                                      : " at byte " + std::to_string(json_.size() - left_.size())) +
-                       hint_for(json_, left_, wanted)};
+std::string_view json_lexer::text(std::string_view wanted, std::string& decoded) {
+  expect("\"", wanted);
+  const std::string_view plain = take_plain_text();
+  if (take_at_once("\"")) [[likely]] {
+    return plain;
   }
-}
-
-void json_lexer::expect(std::string_view token, std::string_view wanted) {
-  require(take(token), wanted);
+  decoded = plain;
+  append_rest_of_text(decoded);
+  return decoded;
 }
 
 std::string json_lexer::text(std::string_view wanted) {
-  expect("\"", wanted);
-  std::string made;
+  std::string decoded;
+  return std::string(text(wanted, decoded));
+}
+
+[[gnu::noinline]] void json_lexer::append_rest_of_text(std::string& to) {
   while (!take_at_once("\"")) {
-    if (const std::size_t plain = length_of_plain_ascii(left_); plain != 0) {
-      made.append(left_.substr(0, plain));
-      left_.remove_prefix(plain);
-      continue;
-    }
     const auto next =
         left_.empty() ? casty::detail::character() : casty::detail::first_character(left_);
     require(next.length != 0 && next.code >= ' ',
             "UTF-8 without control characters, up to a quote");
     const std::string_view letter = left_.substr(0, next.length);
     left_.remove_prefix(next.length);
-    letter == "\\" ? append_escaped(made) : (void)made.append(letter);
+    letter == "\\" ? append_escaped(to) : (void)to.append(letter);
+    to.append(take_plain_text());
   }
-  return made;
 }
 
 unsigned json_lexer::code_unit() {
@@ -135,8 +115,11 @@ void json_lexer::append_escaped(std::string& to) {
   append_character(to, code);
 }
 
-bool json_lexer::take_digits() noexcept {
-  const std::size_t count = std::min(left_.find_first_not_of("0123456789"), left_.size());
+inline bool json_lexer::take_digits() noexcept {
+  std::size_t count = 0;
+  while (count < left_.size() && left_[count] >= '0' && left_[count] <= '9') {
+    ++count;
+  }
   left_.remove_prefix(count);
   return count != 0;
 }

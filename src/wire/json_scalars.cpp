@@ -11,6 +11,7 @@
 #include "core/utc_time.hpp"
 #include "core/utf8.hpp"
 #include "wire/json_lexer.hpp"
+#include "wire/plain_text.hpp"
 
 namespace casty::wire {
 
@@ -70,22 +71,31 @@ void check_local_time(std::string_view text) {
   }
 }
 
+// For a first character that is not plain. Returns the number of its bytes.
+[[gnu::noinline]] std::size_t append_escaped_character(std::string& to, std::string_view text) {
+  const auto [code, length] = casty::detail::first_character(text);
+  if (length == 0) {
+    to += "\xEF\xBF\xBD";
+  } else if (code == '\n' || code == '"' || code == '\\') {
+    to += {'\\', code == '\n' ? 'n' : text.front()};
+  } else {
+    to += fmt::format("\\u{:04x}", code);
+  }
+  return std::max<std::size_t>(length, 1);
+}
+
 }  // namespace
 
 void append_json_text(std::string& to, std::string_view text) {
   to += '"';
-  while (!text.empty()) {
-    const auto [code, length] = casty::detail::first_character(text);
-    if (length == 0) {
-      to += "\xEF\xBF\xBD";
-    } else if (code == '\n' || code == '"' || code == '\\') {
-      to += {'\\', code == '\n' ? 'n' : text.front()};
-    } else if (casty::detail::is_control(code)) {
-      to += fmt::format("\\u{:04x}", code);
-    } else {
-      to += text.substr(0, length);
+  for (;;) {
+    const std::size_t plain = length_of_plain_text(text);
+    to.append(text.data(), plain);
+    if (plain == text.size()) {
+      break;
     }
-    text.remove_prefix(std::max<std::size_t>(length, 1));
+    text.remove_prefix(plain);
+    text.remove_prefix(append_escaped_character(to, text));
   }
   to += '"';
 }

@@ -1,10 +1,13 @@
 #include "wire/json_writer.hpp"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
+
+#include <boost/endian/conversion.hpp>
 
 #include "casty/wire/json.hpp"
 #include "core/utf8.hpp"
@@ -86,8 +89,8 @@ class json_writer {
     if (type.node->size > from_.left()) {
       from_.throw_bad("an array is longer than the bytes that are left");
     }
-    const std::string letters = read_text(type.node->size);
-    put_text(std::string_view(letters).substr(0, letters.find('\0')));
+    const std::string_view letters = read_text(type.node->size);
+    put_text(letters.substr(0, letters.find('\0')));
   }
 
   template <class Number>
@@ -113,11 +116,9 @@ class json_writer {
       }
       return read_enum(*type.functions, from_) % (wide_integer{1} << (8 * size));
     }
-    wide_integer number = 0;
-    for (std::uint64_t at = 0; at < size; ++at) {
-      number += wide_integer{from_.read_number<std::uint8_t>()} << (8 * at);
-    }
-    return number;
+    std::uint64_t bits = 0;
+    from_.read(&bits, std::min(size, std::uint64_t{sizeof(bits)}));
+    return boost::endian::little_to_native(bits);
   }
 
   void write_integer(const form& type) {
@@ -127,17 +128,21 @@ class json_writer {
         type.is_signed && 2 * number >= count) {
       number -= count;
     }
-    std::optional<std::string> text;
     if (type.kind == form_kind::time) {
-      text = text_of_count(type, number);
-    } else {
-      text = enumerator_of(type, number);
+      if (const std::optional<std::string> text = text_of_count(type, number)) {
+        return put_text(*text);
+      }
+    } else if (const std::string_view name = enumerator_of(type, number); !name.empty()) {
+      return put_text(name);
     }
-    if (text && !text->empty()) {
-      return put_text(*text);
-    }
-    const std::string digits = integer_text(number);
-    style_.int64_as_text&& size == 8 ? put_text(digits) : put(digits);
+    std::array<char, 20> digits = {};
+    const std::to_chars_result written =
+        number < 0
+            ? std::to_chars(digits.begin(), digits.end(), static_cast<std::int64_t>(number))
+            : std::to_chars(digits.begin(), digits.end(), static_cast<std::uint64_t>(number));
+    const std::string_view text(digits.data(), written.ptr);
+    const bool is_quoted = style_.int64_as_text && size == 8;
+    is_quoted ? put_text(text) : put(text);
   }
 
   // An invalid date has the form of the other calendar types.
@@ -153,25 +158,27 @@ class json_writer {
 
   void write_elements(const form& type, unsigned depth) {
     const bool is_object = type.kind == form_kind::object;
-    put(is_object ? "{" : "[");
+    put(is_object ? '{' : '[');
     const std::uint64_t count = type.is_array() ? type.node->size : from_.read_count();
     for (std::uint64_t at = 0; at < count; ++at) {
-      put(at == 0 ? "" : ",");
+      if (at != 0) {
+        put(',');
+      }
       type.kind == form_kind::pairs ? write_tuple(type, depth) : write(*type.parts.front(), depth);
       if (is_object) {
-        put(":");
+        put(':');
         write(*type.parts.back(), depth);
       }
     }
-    put(is_object ? "}" : "]");
+    put(is_object ? '}' : ']');
   }
 
   void write_tuple(const form& type, unsigned depth) {
     for (const form* const& each : type.parts) {
-      put(&each == &type.parts.front() ? "[" : ",");
+      put(&each == &type.parts.front() ? '[' : ',');
       write(*each, depth);
     }
-    put("]");
+    put(']');
   }
 
   void write_variant(const form& type, unsigned depth) {
@@ -182,11 +189,11 @@ class json_writer {
     if (type.words[chosen].empty()) {
       return write(*type.parts[chosen], depth);
     }
-    put("{");
+    put('{');
     put_text(type.words[chosen]);
-    put(":");
+    put(':');
     write(*type.parts[chosen], depth);
-    put("}");
+    put('}');
   }
 
   // A stored request has a `reply_to` without a receiver. A field of a later program has no name.
@@ -195,28 +202,29 @@ class json_writer {
       from_.throw_bad("another number of fields than the schema has");
     }
     const bool has_names = type.parts.empty() ? type.names != nullptr : !type.words[0].empty();
-    put(has_names ? "{" : "[");
+    put(has_names ? '{' : '[');
     const std::size_t begin = json_.size();
     for (std::size_t at = 0; at < type.parts.size(); ++at) {
       if (type.parts[at]->kind == form_kind::reply && from_.read_number<std::uint8_t>() == 0) {
         continue;
       }
-      put(json_.size() == begin ? "" : ",");
+      if (json_.size() != begin) {
+        put(',');
+      }
       if (has_names) {
         type.words[at].empty() ? put_text(std::to_string(at + 1)) : put_text(type.words[at]);
-        put(":");
+        put(':');
       }
       write(*type.parts[at], depth);
     }
-    put(has_names ? "}" : "]");
+    put(has_names ? '}' : ']');
   }
 
-  [[nodiscard]] std::string read_text(std::size_t size) {
-    std::string text(size, '\0');
-    from_.read(text.data(), size);
-    return text;
+  [[nodiscard]] std::string_view read_text(std::size_t size) {
+    return {reinterpret_cast<const char*>(from_.take(size).data()), size};
   }
   void put(std::string_view json) { json_ += json; }
+  void put(char token) { json_ += token; }
   void put_text(std::string_view text) {
     if (style_.has_invalid_text != nullptr && !casty::detail::is_utf8(text)) {
       *style_.has_invalid_text = true;

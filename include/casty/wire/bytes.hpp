@@ -138,6 +138,11 @@ class byte_reader {
     need(count);
     next_ += count;
   }
+  /// Like `read`, without a copy.
+  [[nodiscard]] byte_view take(std::size_t count) {
+    skip(count);
+    return {reinterpret_cast<const std::byte*>(next_) - count, count};
+  }
   template <portable_number Number>
   [[nodiscard]] Number read_number() {
     need(sizeof(Number));
