@@ -28,8 +28,9 @@
 
 #include "casty/wire/archive_classes.hpp"  // IWYU pragma: export
 #include "casty/wire/bytes.hpp"
-#include "casty/wire/detail/special_values.hpp"
+#include "casty/wire/detail/enum_functions.hpp"
 #include "casty/wire/detail/lost_fields.hpp"
+#include "casty/wire/detail/special_values.hpp"
 #include "casty/wire/detail/times.hpp"
 #include "casty/wire/elements.hpp"
 #include "casty/wire/hash_tables.hpp"
@@ -163,10 +164,23 @@ void load(input_archive& archive, cereal::BinaryData<Number>& data) {
   }
 }
 
+namespace detail {
+
+// Its vectors are copied at once. Other enums may have other values in another program.
+template <class Type>
+concept plain_byte = std::is_same_v<Type, std::byte> && !enum_with_functions<Type>;
+
+}  // namespace detail
+
 template <class Element, class Allocator>
   requires(!std::is_arithmetic_v<Element>)
 void save(output_archive& archive, const std::vector<Element, Allocator>& elements) {
-  wire::save_elements(archive, elements);
+  if constexpr (detail::plain_byte<Element>) {
+    archive.bytes().append_varint(elements.size());
+    archive.bytes().append(elements.data(), elements.size());
+  } else {
+    wire::save_elements(archive, elements);
+  }
 }
 template <class Element, class Allocator>
 void save(output_archive& archive, const std::deque<Element, Allocator>& elements) {
@@ -195,7 +209,12 @@ void save(output_archive& archive, const std::multimap<Key, Value, Less, Allocat
 template <class Element, class Allocator>
   requires(!std::is_arithmetic_v<Element>)
 void load(input_archive& archive, std::vector<Element, Allocator>& elements) {
-  wire::load_elements(archive, elements);
+  if constexpr (detail::plain_byte<Element>) {
+    const byte_view bytes = archive.bytes().take(archive.bytes().read_count());
+    elements.assign(bytes.data(), bytes.data() + bytes.size());
+  } else {
+    wire::load_elements(archive, elements);
+  }
 }
 template <class Element, class Allocator>
 void load(input_archive& archive, std::deque<Element, Allocator>& elements) {
