@@ -57,6 +57,12 @@ class router {
   ~router();
 
   void add(const actor_handle& to, std::uint64_t id) { routees_.push_back({to, id}); }
+  // For a pool, which gets no further routees.
+  void fix_places() {
+    if (plan_.kind == routing_kind::consistent_hash) {
+      places_ = routees_;
+    }
+  }
   void remove(const actor_handle& gone);
   [[nodiscard]] bool empty() const noexcept { return routees_.empty(); }
   [[nodiscard]] const std::vector<routee>& routees() const noexcept { return routees_; }
@@ -104,6 +110,7 @@ class router {
   routing_plan plan_;
   shared<key_record> group_;
   std::vector<routee> routees_;
+  std::vector<routee> places_;  // all routees of a pool with keys, also the ended ones
   std::unordered_map<actor_key, std::size_t, actor_key_hash> positions_;  // after the first removal
   envelope_queue held_;                                                   // until the first listing
   std::vector<actor_handle> full_;
@@ -254,6 +261,12 @@ std::size_t router::first_choice(const worker& worker) noexcept {
 }
 
 const routee* router::routee_for_key(const worker& worker, std::uint64_t key) const noexcept {
+  // Only the keys of an ended routee need the search.
+  if (!places_.empty()) {
+    if (const routee& first = places_[mix_bits(key) % places_.size()]; lives(worker, first.to)) {
+      return &first;
+    }
+  }
   const routee* chosen = nullptr;
   std::uint64_t highest = 0;
   for (const routee& each : routees_) {
@@ -429,6 +442,7 @@ void enter_pool(cell* self, void* slot, behavior_base& inner) {
                                 [&](void* storage) { ::new (storage) routee_ended{child}; });
     watch(self, child, end, nullptr);
   }
+  made->fix_places();
   put(inner, std::move(made), plan.routing);
 }
 
