@@ -124,9 +124,30 @@ struct name_iterator {
   backtracking_budget* budget = nullptr;
 };
 
+// The text with which each match begins, and with which it ends. Most names fail this test, which
+// is much quicker than `std::regex`.
+struct literal_ends {
+  std::string first;
+  std::string last;
+};
+
+literal_ends literal_ends_of(std::string_view expression) {
+  constexpr std::string_view special = "\\^$.*+?()[]{}|";
+  const std::size_t begin = expression.find_first_of(special);
+  if (begin == std::string_view::npos || expression.find('|') != std::string_view::npos) {
+    return {};
+  }
+  // A repetition may leave out the letter before it, and an escape may take several letters.
+  const bool repeats = begin != 0 && expression.find_first_of("*+?{") == begin;
+  const std::size_t end = expression.find_last_of(special);
+  return {std::string(expression.substr(0, repeats ? begin - 1 : begin)),
+          std::string(expression[end] == '\\' ? "" : expression.substr(end + 1))};
+}
+
 struct compiled_pattern {
   std::regex expression;
   bool backtracks;
+  literal_ends ends;
 };
 
 }  // namespace
@@ -155,14 +176,18 @@ std::shared_ptr<const void> make_pattern(const std::string& expression) {
     constexpr auto linear =
         std::regex::ECMAScript | std::regex::nosubs | std::regex_constants::__polynomial;
     return std::make_shared<const compiled_pattern>(
-        compiled_pattern{std::regex(expression, linear), false});
+        compiled_pattern{std::regex(expression, linear), false, literal_ends_of(expression)});
   }
 #endif
-  return std::make_shared<const compiled_pattern>(compiled_pattern{std::regex(expression), true});
+  return std::make_shared<const compiled_pattern>(
+      compiled_pattern{std::regex(expression), true, literal_ends_of(expression)});
 }
 
 bool matches_pattern(const void* pattern, std::string_view name) {
   const auto& compiled = *static_cast<const compiled_pattern*>(pattern);
+  if (!name.starts_with(compiled.ends.first) || !name.ends_with(compiled.ends.last)) {
+    return false;
+  }
   backtracking_budget budget;
   backtracking_budget* const used = compiled.backtracks ? &budget : nullptr;
   try {

@@ -55,6 +55,17 @@ TEST_CASE("config/name_pattern: it matches the same names as std::regex") {
   }
 }
 
+TEST_CASE("config/name_pattern: escapes and repetitions are not taken for literal text") {
+  CHECK(applies("a\\x41", "aA"));
+  CHECK(applies("\\u0041b+", "Abb"));
+  CHECK(applies("ab?c", "ac"));
+  CHECK(applies("ab{0}c", "ac"));
+  CHECK(applies("ab+?c", "abc"));
+  CHECK(applies("(a)b\\1", "aba"));
+  CHECK(applies("log\\.txt", "log.txt"));
+  CHECK_FALSE(applies("log\\.txt", "log.text"));
+}
+
 TEST_CASE("config/name_pattern: nested repetitions need no backtracking") {
   const std::string service = "payment-processing-service-eu-west-1";
 
