@@ -21,6 +21,8 @@ constexpr std::size_t removal_round_max = 32;
 constexpr std::size_t batch_rows_max = 16'384;
 // The first repetitions are enough for the log.
 constexpr std::size_t repeats_max = 16;
+// They take about three times as long as the lookup of one row.
+constexpr std::size_t rows_learned_at_once = 8;
 
 }  // namespace
 
@@ -145,6 +147,9 @@ bool stream_entities::add_deletion(named_row& entity, const record_head& deletio
     replace(deletion.index);
     return true;
   }
+  if (const auto filter = filters_.find(entity.stream); filter != filters_.end()) {
+    filter->second.add(entity.name);
+  }
   const record_place earlier = row.deletion;
   std::uint64_t last_removed = 0;
   bool is_complete = true;
@@ -181,7 +186,29 @@ std::uint64_t stream_entities::deleted_to(std::int64_t stream, std::string_view 
   return find(stream, name).row.deletion.sequence;
 }
 
+std::uint64_t stream_entities::deleted_to_by_filter(std::int64_t stream, std::string_view name) {
+  deletion_filter& filter = filters_[stream];
+  if (!filter.may_have_deletion(name)) {
+    return 0;
+  }
+  if (std::optional<std::string>& learned = filter.learned_up_to()) {
+    std::size_t count = 0;
+    const bool is_complete = scan_rows(stream, std::string(*learned), [&](const named_row& each) {
+      if (each.row.deletion.sequence != 0) {
+        filter.add(each.name);
+      }
+      learned = each.name;
+      return ++count < rows_learned_at_once;
+    });
+    if (is_complete) {
+      learned.reset();
+    }
+  }
+  return deleted_to(stream, name);
+}
+
 bool stream_entities::delete_some(std::int64_t stream, std::size_t bytes) {
+  filters_.erase(stream);
   partial_sums_.erase(stream);
   constexpr std::size_t row_bytes = 512;  // a deletion takes about as long as so many of a chunk
   for (statement* const deletion : {&delete_some_runs_, &delete_some_entities_}) {
@@ -215,27 +242,39 @@ snapshot_result stream_entities::load_snapshot(std::int64_t stream, std::string_
   return {.newest = stored_snapshot{newest->number, newest->values.front()}};
 }
 
-entity_page stream_entities::names(std::int64_t stream, std::string_view previous,
-                                   std::size_t count_max, step_deadline deadline) {
-  entity_page page;
+bool stream_entities::scan_rows(std::int64_t stream, std::string_view previous,
+                                const std::function<bool(const named_row&)>& take) {
   std::string next = find_nearest(stream, previous).row.next;
   execution row = following_.bind(stream, bytes_of_name(previous));
-  while (!next.empty() && page.entities.size() < count_max) {
+  while (!next.empty()) {
     if (!row.step() || name_of_bytes(row.bytes(2)) != next) {
       throw stream_damage(stream_table::entities, stream, "lost a row");
     }
-    entity_row entity =
-        decode_entity(checked_content({stream_table::entities, stream, 0, next}, row));
-    if (entity.last != 0 && !next.starts_with(detail::claims_prefix)) {
-      page.entities.push_back(next);
+    const byte_view content = checked_content({stream_table::entities, stream, 0, next}, row);
+    named_row entity{stream, std::move(next), decode_entity(content)};
+    if (!take(entity)) {
+      return entity.row.next.empty();
+    }
+    next = std::move(entity.row.next);
+  }
+  return true;
+}
+
+entity_page stream_entities::names(std::int64_t stream, std::string_view previous,
+                                   std::size_t count_max, step_deadline deadline) {
+  entity_page page;
+  (void)scan_rows(stream, previous, [&](const named_row& each) {
+    if (page.entities.size() < count_max && each.row.last != 0 &&
+        !each.name.starts_with(detail::claims_prefix)) {
+      page.entities.push_back(each.name);
     }
     if (page.entities.size() < count_max && deadline.has_passed()) {
       page.status = streams::unfinished_query();
-      page.entities.push_back(next);
-      break;
+      page.entities.push_back(each.name);
+      return false;
     }
-    next = std::move(entity.next);
-  }
+    return page.entities.size() < count_max;
+  });
   return page;
 }
 
@@ -248,7 +287,7 @@ event_stream_page stream_entities::events(std::int64_t stream, std::uint64_t pre
     // Compaction has removed a record with one event if the event is deleted.
     const bool may_hide = record->values.size() > 1;
     if (record->kind == streams::record_kind::events &&
-        !builder.add(*record, may_hide ? deleted_to(stream, record->entity) : 0)) {
+        !builder.add(*record, may_hide ? deleted_to_by_filter(stream, record->entity) : 0)) {
       return false;
     }
     stopped_at = record->index < end && deadline.has_passed() ? record->index : 0;

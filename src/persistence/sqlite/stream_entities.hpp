@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "persistence/sqlite/deletion_filter.hpp"
 #include "persistence/sqlite/step_deadline.hpp"
 #include "persistence/sqlite/stream_chunks.hpp"
 #include "persistence/sqlite/stream_rows.hpp"
@@ -96,6 +97,11 @@ class stream_entities {
   [[nodiscard]] named_row find_nearest(std::int64_t stream, std::string_view name);
   // With an empty row if the stream does not have the entity.
   [[nodiscard]] named_row find(std::int64_t stream, std::string_view name);
+  // Passes the rows after `previous` to `take`, until it returns false. True if none is left.
+  bool scan_rows(std::int64_t stream, std::string_view previous,
+                 const std::function<bool(const named_row&)>& take);
+  // Like `deleted_to`, for each record of a long read.
+  [[nodiscard]] std::uint64_t deleted_to_by_filter(std::int64_t stream, std::string_view name);
   [[nodiscard]] named_row& row_in_batch(std::string_view name);
   [[nodiscard]] bool is_batch_over() const noexcept;
   void replace(std::uint64_t index);
@@ -117,6 +123,7 @@ class stream_entities {
   std::size_t places_per_run_;
   open_batch batch_;
   std::map<std::int64_t, partial_sum> partial_sums_;  // by stream
+  std::map<std::int64_t, deletion_filter> filters_;   // of the streams whose events are read
   std::vector<std::uint64_t> replaced_;  // indexes of records that the batch has yet to remove
   std::uint64_t sum_change_ = 0;
   std::vector<repeat> repeats_;
