@@ -443,6 +443,7 @@ unit_tests = {
     'sharding/direct_send.cpp',
     'runtime/messaging/borrowing.cpp',
     'cluster/node/default_data_dir.cpp',
+    'cluster/membership/stopped_members.cpp',
     'persistence/detail/key_records_entity_refs.cpp',
     'persistence/detail/command_batch_tells.cpp',
     'persistence/entities/stored_names.cpp',

@@ -222,6 +222,29 @@ log_ids read_log_ids(wire::byte_reader& bytes) {
   return read;
 }
 
+void write_snapshot(wire::byte_buffer& bytes, const snapshot& written) {
+  bytes.append_varint(written.index);
+  bytes.append_varint(written.term);
+  write_log_ids(bytes, written.voters);
+  bytes.append_number(written.state != nullptr);
+  if (written.state != nullptr) {
+    bytes.append(written.state->data(), written.state->size());
+  }
+}
+
+snapshot read_snapshot(byte_view content) {
+  wire::byte_reader bytes(content);
+  snapshot saved;
+  saved.index = bytes.read_varint();
+  saved.term = bytes.read_varint();
+  saved.voters = read_log_ids(bytes);
+  if (bytes.read_number<bool>()) {
+    const byte_view state = content.subspan(bytes.position());
+    saved.state = std::make_shared<const std::vector<std::byte>>(state.begin(), state.end());
+  }
+  return saved;
+}
+
 void write_message(wire::byte_buffer& bytes, std::uint64_t cluster_id,
                    const raft_message& written) {
   bytes.append_number(format_version);

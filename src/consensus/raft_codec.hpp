@@ -16,6 +16,10 @@ void write_entry(wire::byte_buffer& bytes, const entry& written);
 void write_log_ids(wire::byte_buffer& bytes, const log_ids& written);
 [[nodiscard]] log_ids read_log_ids(wire::byte_reader& bytes);
 
+/// As a file stores it: the state takes the rest of the bytes.
+void write_snapshot(wire::byte_buffer& bytes, const snapshot& written);
+[[nodiscard]] snapshot read_snapshot(byte_view content);
+
 void write_message(wire::byte_buffer& bytes, std::uint64_t cluster_id, const raft_message& written);
 
 struct received_message {

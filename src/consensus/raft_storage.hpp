@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "casty/core/error.hpp"
 #include "consensus/raft_types.hpp"
@@ -25,6 +26,7 @@ struct stored_log {
   log_identity identity = {};
   stored_state state = {};
   std::string note = {};  // see `keep_note`
+  std::vector<std::uint64_t> stopped = {};  // see `keep_stopped`
 };
 
 /// The disk is full, or has reported an error. The log is intact, and the call may be repeated.
@@ -75,6 +77,9 @@ class raft_storage {
   /// Starts to store bytes of the node beside a log that was loaded or created. They are not a part
   /// of the log. The note is empty after a release up to 0.4 has used the log.
   virtual void keep_note(std::string /*note*/) {}
+  /// Starts to store the members that this node has been, and that have stopped in order. Only the
+  /// next load returns them.
+  virtual void keep_stopped(const std::vector<std::uint64_t>& /*members*/) {}
 };
 
 /// Stores nothing: the Raft core has all entries in memory, and the log ends with the process.

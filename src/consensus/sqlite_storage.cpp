@@ -77,7 +77,7 @@ class sqlite_storage::log_file {
       throw error(errc::corrupt, "the tables have other columns");
     }
     stored_log log = read_head();
-    read_snapshot(log.state.saved);
+    log.state.saved = read_snapshot(read_fact(snapshot_row));
     read_entries(log.state);
     ++restarts_;
     log.state.restarts = restarts_;
@@ -93,6 +93,7 @@ class sqlite_storage::log_file {
     last_index_ = founded.index;
     has_note_ = false;
     new_note_.reset();
+    stopped_.clear();
     statements_.reset();
     database_.empty_log();
     in_transaction([&] {
@@ -125,16 +126,18 @@ class sqlite_storage::log_file {
     }
   }
 
-  // After a failure, only the repetition of that write may follow. It takes the note along.
   void keep_note(std::string note) {
     new_note_ = std::move(note);
-    try {
-      if (!awaits_repetition_) {
-        write({});
-      }
-    } catch (const error&) {
-      awaits_repetition_ = false;  // the next write meets the failure, too
+    write_notes();
+  }
+
+  // The members follow the byte of the note in the head. Each release drops them when it loads.
+  void keep_stopped(std::vector<std::uint64_t> members) {
+    stopped_ = std::move(members);
+    if (!has_note_ && !new_note_) {
+      new_note_.emplace();
     }
+    write_notes();
   }
 
  private:
@@ -150,6 +153,17 @@ class sqlite_storage::log_file {
     sqlite::statement delete_up_to;
     sqlite::statement delete_from;
   };
+
+  // After a failure, only the repetition of that write may follow. It takes the notes along.
+  void write_notes() {
+    try {
+      if (!awaits_repetition_) {
+        write({});
+      }
+    } catch (const error&) {
+      awaits_repetition_ = false;  // the next write meets the failure, too
+    }
+  }
 
   void configure() {
     const std::string& path = database_.path();
@@ -274,6 +288,9 @@ class sqlite_storage::log_file {
     encoded_.append_number(last_index_);
     if (has_note_) {
       encoded_.append_number(true);
+      for (const std::uint64_t member : stopped_) {
+        encoded_.append_varint(member);
+      }
     }
     insert(statements_->fact, head_row);
   }
@@ -288,30 +305,18 @@ class sqlite_storage::log_file {
     last_index_ = bytes.read_number<std::uint64_t>();
     has_note_ = bytes.left() != 0;
     const std::vector<std::byte> note = has_note_ ? read_fact(note_row) : std::vector<std::byte>();
-    return {identity_, {.vote = vote_}, {reinterpret_cast<const char*>(note.data()), note.size()}};
+    stored_log log{
+        identity_, {.vote = vote_}, {reinterpret_cast<const char*>(note.data()), note.size()}};
+    for (bytes.skip(has_note_ ? 1 : 0); bytes.left() != 0;) {
+      log.stopped.push_back(bytes.read_varint());
+    }
+    return log;
   }
 
   void write_snapshot(const snapshot& saved) {
     encoded_.clear();
-    encoded_.append_varint(saved.index);
-    encoded_.append_varint(saved.term);
-    write_log_ids(encoded_, saved.voters);
-    encoded_.append_number(saved.state != nullptr);
-    if (saved.state != nullptr) {
-      encoded_.append(saved.state->data(), saved.state->size());
-    }
+    consensus::write_snapshot(encoded_, saved);
     insert(statements_->fact, snapshot_row);
-  }
-  void read_snapshot(snapshot& saved) {
-    const std::vector<std::byte> content = read_fact(snapshot_row);
-    wire::byte_reader bytes(content);
-    saved.index = bytes.read_varint();
-    saved.term = bytes.read_varint();
-    saved.voters = read_log_ids(bytes);
-    if (bytes.read_number<bool>()) {
-      const auto begin = content.begin() + static_cast<std::ptrdiff_t>(bytes.position());
-      saved.state = std::make_shared<const std::vector<std::byte>>(begin, content.end());
-    }
   }
 
   void read_entries(stored_state& state) {
@@ -363,6 +368,7 @@ class sqlite_storage::log_file {
   bool is_empty_ = true;
   bool has_note_ = false;
   std::optional<std::string> new_note_;
+  std::vector<std::uint64_t> stopped_;
   bool is_lost_ = false;
   bool awaits_repetition_ = false;
   std::optional<statements> statements_;
@@ -417,6 +423,11 @@ class sqlite_storage::log_place {
     } else {
       file_->keep_note(std::move(note));
     }
+  }
+
+  void keep_stopped(const std::vector<std::uint64_t>& members) {
+    finish_creation();
+    file_->keep_stopped(members);
   }
 
   void write(const storage_write& written) {
@@ -528,6 +539,10 @@ stored_log sqlite_storage::create(const log_identity& identity, snapshot founded
 
 void sqlite_storage::keep_note(std::string note) {
   run_on_thread([note = std::move(note)](log_place& place) { place.keep_note(note); }, {});
+}
+
+void sqlite_storage::keep_stopped(const std::vector<std::uint64_t>& members) {
+  run_on_thread([members](log_place& place) { place.keep_stopped(members); }, {});
 }
 
 void sqlite_storage::write(storage_write written, write_result done) {

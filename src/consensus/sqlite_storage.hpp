@@ -47,6 +47,7 @@ class sqlite_storage final : public raft_storage {
   [[nodiscard]] stored_log create(const log_identity& identity, snapshot founded) override;
   void write(storage_write written, write_result done) override;
   void keep_note(std::string note) override;
+  void keep_stopped(const std::vector<std::uint64_t>& members) override;
 
  private:
   class log_file;

@@ -4,7 +4,7 @@
 #include <map>
 #include <utility>
 
-#include "cluster/services/record_text.hpp"
+#include "cluster/membership/record_text.hpp"
 
 namespace casty::replication {
 

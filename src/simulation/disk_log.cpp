@@ -49,7 +49,11 @@ class disk_log::storage final : public consensus::raft_storage {
       require_writes();
       ++log->state.restarts;
     }
-    return log;
+    std::optional<consensus::stored_log> loaded = log;
+    if (log) {
+      log->stopped.clear();
+    }
+    return loaded;
   }
 
   [[nodiscard]] consensus::stored_log create(const consensus::log_identity& identity,
@@ -99,6 +103,14 @@ class disk_log::storage final : public consensus::raft_storage {
     volume_.disk_.begin(
         {.happens = happens, .fails = [](const journal_status& /*status*/) {}, .writes = true},
         volume_.process_.number());
+  }
+
+  // It takes no time, because a real process waits for it when it closes the file.
+  void keep_stopped(const std::vector<std::uint64_t>& members) override {
+    std::optional<consensus::stored_log>& log = volume_.disk_.agreed_log();
+    if (log && !volume_.process_.has_left() && !volume_.disk_.refuses_writes()) {
+      log->stopped = members;
+    }
   }
 
  private:

@@ -59,6 +59,24 @@ struct stored_file {
   no_thread thread;
 };
 
+TEST_CASE("consensus/sqlite_storage: only the next load returns the stopped members") {
+  stored_file file;
+  file.create();
+  const auto load = [&file](const std::vector<std::uint64_t>& stopped) {
+    sqlite_storage storage(file.path(), file.thread);
+    const stored_log log = storage.load().value();
+    if (!stopped.empty()) {
+      storage.keep_stopped(stopped);
+    }
+    CHECK(log.note == "");
+    return log.stopped;
+  };
+
+  CHECK(load({1, 300}).empty());
+  CHECK(load({}) == std::vector<std::uint64_t>{1, 300});
+  CHECK(load({}).empty());
+}
+
 TEST_CASE("consensus/sqlite_storage: a log returns after a restart") {
   stored_file file;
   file.create();

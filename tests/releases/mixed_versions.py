@@ -38,6 +38,11 @@ def mix(cluster, earlier, current):
         cluster.roll(current, earlier)
         cluster.restart_all(current)
         cluster.restart_all(earlier)
+        if cluster.setup.log == "raft":
+            # After an orderly stop, the head of the log names the members that have stopped.
+            for version in (current, earlier):
+                cluster.leave_all()
+                cluster.start_all(version)
         # The second cluster begins below the claim of the first one, so it raises its epochs.
         cluster.form_again(current)
         cluster.form_again(current)

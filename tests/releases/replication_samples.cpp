@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "casty/core/error.hpp"
+#include "cluster/membership/record_text.hpp"
 #include "cluster/services/copy_reports.hpp"
 #include "cluster/services/member_answers.hpp"
 #include "cluster/services/node_journals.hpp"
-#include "cluster/services/record_text.hpp"
 #include "cluster/services/store_record_text.hpp"
 #include "cluster/state/cluster_state.hpp"
 #include "ddata/format/messages.hpp"

@@ -40,6 +40,8 @@ struct opened_log {
   std::uint64_t cluster_id = 0;  // 0: the node forms a cluster with its founders, or joins one
   /// The last term, if this node is the only voter, and another one has left shortly before.
   std::optional<std::uint64_t> term_left_alone = {};
+  bool is_only_voter = false;
+  std::vector<member_id> stopped = {};  // see `stopped_members`
 };
 
 /// The driver of the membership.
@@ -76,7 +78,9 @@ class log_engine {
   /// @throws       `casty::error` with unavailable, only in the first call.
   virtual void open(const node_description& self, const formation_settings& first) = 0;
   /// Starts the log of the cluster that `open` has found.
-  virtual void resume() = 0;
+  ///
+  /// @param is_candidate  No other node can lead, so this one begins an election at once.
+  virtual void resume(bool is_candidate) = 0;
   /// Starts a log, after `open` has found no cluster.
   ///
   /// @throws  `casty::error`.
@@ -106,6 +110,8 @@ class log_engine {
   virtual void review_voters() {}
   /// The next restarts do not count as `opened_log::term_left_alone`.
   virtual void forget_other_voters() {}
+  /// For `opened_log::stopped` of the next process. Call it before `stop`.
+  virtual void keep_stopped(const std::vector<member_id>& /*members*/) {}
   /// See `service_host`.
   virtual void keep_debts(const std::string& /*text*/) {}
   [[nodiscard]] virtual std::string kept_debts() const { return {}; }

@@ -65,18 +65,27 @@ void membership_driver::begin(const opened_log& opened) {
                   *opened.term_left_alone);
   }
   may_wait_ = wait_.has_value();
-  membership_settings settings{.self = describe_next(),
-                               .seed_nodes = founders_.addresses,
-                               .first = first_settings(),
-                               .duties = settings_.duties,
-                               .founders_min = founders_.founders_min,
-                               .excluded_founders = excluded_founders_,
-                               .stored_cluster_id = wait_ ? 0 : opened.cluster_id,
-                               .has_waiting_log = wait_.has_value(),
-                               .failures = failures_,
-                               .gossip = settings_.gossip,
-                               .is_local = settings_.is_local,
-                               .has_store = has_store()};
+  // The other seeds of an only voter may have founded another cluster. It must meet them before it
+  // serves, so it keeps the election timeout and the wait for its former lease.
+  const bool has_other_seeds =
+      founders_.founders_min == UINT32_MAX ||
+      std::ranges::any_of(founders_.addresses,
+                          [this](const std::string& each) { return each != settings_.address; });
+  const bool may_have_rival = opened.is_only_voter && has_other_seeds;
+  membership_settings settings{
+      .self = describe_next(),
+      .seed_nodes = founders_.addresses,
+      .first = first_settings(),
+      .duties = settings_.duties,
+      .founders_min = founders_.founders_min,
+      .excluded_founders = excluded_founders_,
+      .stored_cluster_id = wait_ ? 0 : opened.cluster_id,
+      .has_waiting_log = wait_.has_value(),
+      .failures = failures_,
+      .gossip = settings_.gossip,
+      .is_local = settings_.is_local,
+      .has_store = has_store(),
+      .stopped = may_have_rival ? std::vector<member_id>() : opened.stopped};
   settings.self.log_id = opened.id;
   CASTY_CHECK(!core_ || has_ended_, "a node has one incarnation at a time");
   ++next_incarnation_;
@@ -87,7 +96,7 @@ void membership_driver::begin(const opened_log& opened) {
   core_.emplace(std::move(settings), host_.now());
   if (opened.cluster_id != 0 && !wait_) {
     excluded_founders_.clear();
-    engine_->resume();
+    engine_->resume(opened.is_only_voter && !may_have_rival);
   }
   step(tick{});
   for (const auto& [key, value] : records_) {
@@ -288,6 +297,9 @@ void membership_driver::end(const ending& reason) {
   timer_.reset();
   relay_timer_.reset();
   unrelayed_.clear();
+  if (!reason.stopped.empty()) {
+    engine_->keep_stopped(reason.stopped);
+  }
   engine_->stop();
   failures_ = has_failed(reason) ? failures_ + 1 : 0;
   if (core_->state() != nullptr) {

@@ -141,8 +141,12 @@ void raft_engine::begin() {
               ? log_note{stored_->note.front() == '1', stored_->note.substr(1)}
               : log_note();
   opened_log opened{.id = log_id_, .cluster_id = stored_ ? stored_->identity.cluster_id : 0};
-  if (stored_ && note_.had_other_voters && is_only_voter(*stored_)) {
-    opened.term_left_alone = stored_->state.vote.term;
+  if (stored_) {
+    opened.is_only_voter = is_only_voter(*stored_);
+    opened.stopped = stored_->stopped;
+    if (note_.had_other_voters && opened.is_only_voter) {
+      opened.term_left_alone = stored_->state.vote.term;
+    }
   }
   driver_.begin(opened);
 }
@@ -163,10 +167,10 @@ void raft_engine::review_voters() {
   }
 }
 
-void raft_engine::resume() {
-  const bool is_candidate = std::exchange(succession_, std::nullopt).has_value();
+void raft_engine::resume(bool is_candidate) {
+  const bool takes_over = std::exchange(succession_, std::nullopt).has_value();
   if (const std::optional<consensus::stored_log> stored = std::exchange(stored_, std::nullopt)) {
-    start_log(*stored, is_candidate);
+    start_log(*stored, is_candidate || takes_over);
   }
 }
 

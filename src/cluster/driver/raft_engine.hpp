@@ -31,7 +31,7 @@ class raft_engine final : public log_engine, private consensus::raft_host {
   raft_engine(membership_host& host, log_engine_host& driver) : host_(host), driver_(driver) {}
 
   void open(const node_description& self, const formation_settings& first) override;
-  void resume() override;
+  void resume(bool is_candidate) override;
   void create(const log_start& started) override;
   void stop() override;
   void close() override;
@@ -44,6 +44,9 @@ class raft_engine final : public log_engine, private consensus::raft_host {
   [[nodiscard]] log_read read_unapplied() const override;
   void review_voters() override;
   void forget_other_voters() override { keep({false, note_.debts}); }
+  void keep_stopped(const std::vector<member_id>& members) override {
+    storage_->keep_stopped(members);
+  }
   void keep_debts(const std::string& text) override { keep({note_.had_other_voters, text}); }
   [[nodiscard]] std::string kept_debts() const override { return note_.debts; }
   [[nodiscard]] bool has_stored_term() const noexcept override {

@@ -62,7 +62,7 @@ void store_engine::continue_discovery(const consensus::store_reply& reply) {
   }
 }
 
-void store_engine::resume() {
+void store_engine::resume(bool /*is_candidate*/) {
   consensus::store_log_host& self = *this;
   is_contradicted_ = false;
   log_ = std::make_unique<consensus::store_log>(

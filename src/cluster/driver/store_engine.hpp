@@ -23,7 +23,7 @@ class store_engine final : public log_engine, private consensus::store_log_host 
       : store_(store), host_(host), driver_(driver) {}
 
   void open(const node_description& self, const formation_settings& first) override;
-  void resume() override;
+  void resume(bool is_candidate) override;
   void create(const log_start& started) override;
   void stop() override;
   void close() override;

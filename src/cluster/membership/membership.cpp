@@ -98,7 +98,7 @@ duration membership::heartbeats_to_all_delay() const noexcept {
 }
 
 bool membership::has_lease_ended(member_id id) const noexcept {
-  return acts() && decisions_->has_lease_ended(now_, id);
+  return acts() && (decisions_->has_lease_ended(now_, id) || stopped_.contains(id));
 }
 
 std::vector<std::string> membership::missing_founders() const {
@@ -390,6 +390,9 @@ void membership::end(end_reason reason, std::optional<duration> restart_after, s
     reason = end_reason::split;
   }
   output_.ended = ending{reason, leaving_since_ ? std::nullopt : restart_after, std::move(detail)};
+  if (has_stopped_ && reason == end_reason::left) {
+    output_.ended->stopped = stopped_.own_with(self_);
+  }
   has_ended_ = true;
   deadline_ = duration::max();
 }
@@ -438,6 +441,9 @@ void membership::finish_step() {
     return;
   }
   output_.records = gossip_.take_changes();
+  for (const auto& [writer, key] : output_.records) {
+    stopped_.read(gossip_, writer, key);
+  }
   for (proposal& each : commands_.take_due(now_)) {
     output_.proposals.push_back(std::move(each));
   }

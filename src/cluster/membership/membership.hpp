@@ -36,6 +36,7 @@
 #include "cluster/membership/quorum_loss.hpp"
 #include "cluster/membership/roll_calls.hpp"
 #include "cluster/membership/split_watch.hpp"
+#include "cluster/membership/stopped_members.hpp"
 #include "cluster/state/cluster_state.hpp"
 #include "net/peer/handshake.hpp"
 
@@ -54,6 +55,7 @@ struct membership_settings {
   gossip_pace gossip = {};
   bool is_local = false;   // see `formation`
   bool has_store = false;  // which keeps the agreed log, and alone decides about the cluster
+  std::vector<member_id> stopped = {};  // of the stored log: see `stopped_members`
 };
 
 // Events.
@@ -165,6 +167,7 @@ struct ending {
   end_reason reason = {};
   std::optional<duration> restart_after = {};  // as a new member
   std::string detail = {};
+  std::vector<member_id> stopped = {};  // to be stored: see `stopped_members`
 };
 /// True if this end counts as a failure. After several failures in a row, the node waits longer
 /// before it joins again.
@@ -387,6 +390,7 @@ class membership {
   std::optional<duration> known_to_all_at_;
   bool has_stopped_ = false;  // it serves no shards, and no member sends to them
   bool is_removing_self_ = false;
+  stopped_members stopped_{settings_.stopped, gossip_};
 
   // On the leader.
   std::optional<leader_decisions> decisions_;

@@ -147,8 +147,8 @@ void membership::perform_duties() {
       continue;
     }
     if (duty_requests_[at] == 0) {
-      std::vector<change> decided = duty.decide(
-          now_, *state_, [this](member_id id) { return decisions_->has_lease_ended(now_, id); });
+      std::vector<change> decided =
+          duty.decide(now_, *state_, [this](member_id id) { return has_lease_ended(id); });
       if (!decided.empty()) {
         duty_requests_[at] = commands_.add(std::move(decided), log_.term);
       }

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/services/record_text.hpp"
+#include "cluster/membership/record_text.hpp"
 #include "core/containers.hpp"
 
 namespace casty::cluster {

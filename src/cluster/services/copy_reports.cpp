@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-#include "cluster/services/record_text.hpp"
+#include "cluster/membership/record_text.hpp"
 #include "cluster/state/shard_ranges.hpp"
 #include "core/containers.hpp"
 #include "runtime/services/printable_text.hpp"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "cluster/services/record_text.hpp"
+#include "cluster/membership/record_text.hpp"
 #include "cluster/state/list_text.hpp"
 
 namespace casty::cluster {

@@ -3,7 +3,7 @@
 #include <optional>
 #include <utility>
 
-#include "cluster/services/record_text.hpp"
+#include "cluster/membership/record_text.hpp"
 
 namespace casty::cluster {
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "cluster/membership/gossip.hpp"
-#include "cluster/services/record_text.hpp"
+#include "cluster/membership/record_text.hpp"
 #include "cluster/services/store_record_text.hpp"
 
 namespace casty::cluster {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "cluster/services/record_text.hpp"
+#include "cluster/membership/record_text.hpp"
 #include "cluster/state/copy_placement.hpp"
 
 namespace casty::cluster {

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "cluster/membership/gossip.hpp"
-#include "cluster/services/record_text.hpp"
+#include "cluster/membership/record_text.hpp"
 
 namespace casty::cluster {
 

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include "cluster/membership/record_text.hpp"
 #include "cluster/services/dormant_types.hpp"
-#include "cluster/services/record_text.hpp"
 
 namespace casty::cluster {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/services/record_text.hpp"
+#include "cluster/membership/record_text.hpp"
 #include "cluster/services/store_record.hpp"
 
 namespace casty::cluster {

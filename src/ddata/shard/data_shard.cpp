@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "casty/sharding/detail/shard_token.hpp"
-#include "cluster/services/record_text.hpp"
+#include "cluster/membership/record_text.hpp"
 #include "ddata/format/messages.hpp"
 #include "ddata/shard/data_metrics.hpp"
 #include "ddata/shard/entity_sender.hpp"

@@ -154,7 +154,7 @@ std::vector<std::byte> log_message(consensus::log_id from, std::uint64_t term,
 struct leading_node {
   leading_node() {
     driver.start();
-    host.run(duration::seconds(2));
+    host.run(duration::milliseconds(500));  // the only voter needs no election timeout
     REQUIRE(driver.core()->log().leader == 2);
   }
 

@@ -7,7 +7,7 @@
 #include <doctest/doctest.h>
 
 #include "cluster/membership/gossip.hpp"
-#include "cluster/services/record_text.hpp"
+#include "cluster/membership/record_text.hpp"
 #include "simulation/transport.hpp"
 #include "support/copied_state.hpp"
 #include "support/recording_service_host.hpp"

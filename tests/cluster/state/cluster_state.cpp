@@ -12,7 +12,7 @@
 #include <doctest/doctest.h>
 
 #include "casty/core/error.hpp"
-#include "cluster/services/record_text.hpp"
+#include "cluster/membership/record_text.hpp"
 #include "support/copied_state.hpp"
 
 namespace {
