@@ -1,6 +1,7 @@
 // The actor that reads one page of the ids of a type: part by part, in the order of their bytes.
 #include "archive/listing.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <cstddef>
 #include <memory>
@@ -45,27 +46,43 @@ std::string id_in_cursor(const storage_layout& layout, const std::string& cursor
   return id;
 }
 
+bool is_entity_of_part(const part_client& client, const part_ref& source, std::string_view prefix,
+                       const std::string& name) {
+  const std::optional<std::string_view> id = source.layout->id_in(name);
+  return id && prefix.size() + id->size() == name.size() &&  // it is not a descendant
+         !is_of_casty(client, *source.layout, name) && source.layout->part_of(*id) == source.part;
+}
+
 // Adds ids above `last_id` until the page is full. Pinned parts may share a database.
 task<void> add_ids(part_client* client, part_ref source, std::string prefix, std::string last_id,
                    std::vector<std::string>* ids) {
   for (std::string previous = prefix + last_id; ids->size() < page_ids_max;) {
-    auto listing = client->call(source.call(part_operation::list, {page_ids_max, {previous}}));
+    part_values request = sharding::list_with_marks(page_ids_max, previous);
+    auto listing = client->call(source.call(part_operation::list, std::move(request)));
     const part_values page = co_await listing;
-    part_values candidates;
-    for (const std::string& name : page.names) {
-      const std::optional<std::string_view> id = source.layout->id_in(name);
-      if (id && prefix.size() + id->size() == name.size() &&  // it is not a descendant
-          !is_of_casty(*client, *source.layout, name) &&
-          source.layout->part_of(*id) == source.part) {
-        candidates.names.push_back(name);
+    std::vector<std::string_view> kept;  // in the order of their bytes
+    part_values unsure;
+    for (std::size_t at = 0; at < page.names.size() && ids->size() + kept.size() < page_ids_max;
+         ++at) {
+      const std::string& name = page.names[at];
+      if (!is_entity_of_part(*client, source, prefix, name)) {
+        continue;
+      }
+      if (sharding::is_marked_as_kept(page, at)) {
+        kept.emplace_back(name);
+      } else {
+        unsure.names.push_back(name);
       }
     }
-    if (!candidates.names.empty()) {
-      auto checking = client->call(source.call(part_operation::omit_blank, std::move(candidates)));
-      const part_values kept = co_await checking;
-      for (std::size_t at = 0; at < kept.names.size() && ids->size() < page_ids_max; ++at) {
-        ids->push_back(kept.names[at].substr(prefix.size()));
-      }
+    part_values checked;
+    if (!unsure.names.empty()) {
+      auto checking = client->call(source.call(part_operation::omit_blank, std::move(unsure)));
+      checked = co_await checking;
+      kept.insert(kept.end(), checked.names.begin(), checked.names.end());
+      std::ranges::sort(kept);
+    }
+    for (std::size_t at = 0; at < kept.size() && ids->size() < page_ids_max; ++at) {
+      ids->emplace_back(kept[at].substr(prefix.size()));
     }
     if (page.names.empty() || !page.names.back().starts_with(prefix)) {
       co_return;

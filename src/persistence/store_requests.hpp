@@ -56,6 +56,7 @@ struct delete_request {
 struct list_request {
   std::string previous;
   std::size_t count_max;
+  bool with_last_types = false;
 };
 struct read_request {
   std::uint64_t previous;

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "cluster/services/node_services.hpp"
+#include "persistence/store_requests.hpp"
 #include "replication/commit_linger.hpp"
 #include "replication/event_reader.hpp"
 #include "replication/list_keeper.hpp"
@@ -69,7 +70,7 @@ class replicator final : stream_host {
             const reply_to<event_page>& done);
   void load_snapshot(shard_epoch stream, const std::string& entity,
                      const reply_to<snapshot_result>& done);
-  void list_entities(shard_epoch stream, const std::string& previous, std::size_t count_max,
+  void list_entities(shard_epoch stream, const detail::list_request& request,
                      const reply_to<entity_page>& done);
   void read_events(std::uint32_t shard, events_request range,
                    const reply_to<event_stream_page>& done) {

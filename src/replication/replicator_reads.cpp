@@ -98,7 +98,7 @@ void replicator::continue_warm_up() {
       warming.query_ended(context_.tick);
       continue_warm_up();
     };
-    reads_.add(in_steps<entity_page>(*shard, names_query(*shard, "", 1), then));
+    reads_.add(in_steps<entity_page>(*shard, names_query(*shard, {"", 1}), then));
   }
   list_.set_warming(warming.is_running(context_.tick));
 }
@@ -146,15 +146,14 @@ void replicator::load_snapshot(shard_epoch stream, const std::string& entity,
                                                      unless_refused(stream, done)));
 }
 
-void replicator::list_entities(shard_epoch stream, const std::string& previous,
-                               std::size_t count_max, const reply_to<entity_page>& done) {
+void replicator::list_entities(shard_epoch stream, const detail::list_request& request,
+                               const reply_to<entity_page>& done) {
   if (streams_[stream.shard].established() == nullptr) {
     done.tell(detail::refusal<entity_page>(not_primary(stream)));
     return;
   }
-  read_later(stream.shard,
-             in_steps<entity_page>(stream.shard, names_query(stream.shard, previous, count_max),
-                                   unless_refused(stream, done)));
+  read_later(stream.shard, in_steps<entity_page>(stream.shard, names_query(stream.shard, request),
+                                                 unless_refused(stream, done)));
 }
 
 // Confirmed records never change, so a former primary may reply, too.

@@ -77,10 +77,11 @@ class journal_of_shard final : public stream_journal {
   }
   void entities(std::string_view previous, std::size_t count_max,
                 reply_to<entity_page> done) override {
-    replicator_.tell(
-        call_of([=, stream = current(), name = std::string(previous)](replicator& self) {
-          self.list_entities(stream, name, count_max, done);
-        }));
+    list({std::string(previous), count_max}, std::move(done));
+  }
+  void list(detail::list_request request, reply_to<entity_page> done) override {
+    replicator_.tell(call_of(
+        [=, stream = current()](replicator& self) { self.list_entities(stream, request, done); }));
   }
   void read(std::uint64_t previous, std::size_t count_max,
             reply_to<event_stream_page> done) override {

@@ -10,6 +10,7 @@
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/persistence/journal.hpp"
 #include "persistence/skipping_journal.hpp"
+#include "persistence/store_requests.hpp"
 #include "replication/replicator_messages.hpp"
 
 namespace casty::replication {
@@ -23,6 +24,8 @@ class stream_journal : public event_journal, public detail::skipping_journal {
   /// any later write of this epoch is.
   virtual void enqueue(std::uint64_t epoch, std::string_view entity, std::uint64_t previous,
                        std::vector<stored_value> events, reply_to<journal_status> done) = 0;
+  /// Like `entities`.
+  virtual void list(detail::list_request request, reply_to<entity_page> done) = 0;
 };
 
 /// @param token  Has the epoch of calls without a writer, and outlives the journal's use.

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "persistence/page_budget.hpp"
+#include "persistence/store_requests.hpp"
 #include "persistence/streams/stream_store.hpp"
 
 namespace casty::replication {
@@ -32,20 +33,24 @@ struct repeated_query {
 
 class names_query {
  public:
-  names_query(std::uint32_t shard, std::string previous, std::size_t count_max)
-      : shard_(shard), previous_(std::move(previous)), count_max_(count_max) {}
+  names_query(std::uint32_t shard, detail::list_request request)
+      : shard_(shard), request_(std::move(request)) {}
 
   void begin(streams::stream_store& store, reply_to<entity_page> done) const {
-    store.entities(shard_, previous_, count_max_ - page_.entities.size(), std::move(done));
+    const std::size_t count_max = request_.count_max - page_.entities.size();
+    request_.with_last_types
+        ? store.entities_with_types(shard_, request_.previous, count_max, std::move(done))
+        : store.entities(shard_, request_.previous, count_max, std::move(done));
   }
   [[nodiscard]] bool finish(entity_page& step) {
     const bool is_last = !streams::is_unfinished(step.status);
     if (!is_last && !step.entities.empty()) {
-      previous_ = std::move(step.entities.back());
+      request_.previous = std::move(step.entities.back());
       step.entities.pop_back();
     }
     page_.entities.insert(page_.entities.end(), std::move_iterator(step.entities.begin()),
                           std::move_iterator(step.entities.end()));
+    page_.last_types.insert(page_.last_types.end(), step.last_types.begin(), step.last_types.end());
     if (!step.status.failed()) {
       step = std::move(page_);
     }
@@ -54,8 +59,7 @@ class names_query {
 
  private:
   std::uint32_t shard_;
-  std::string previous_;
-  std::size_t count_max_;
+  detail::list_request request_;
   entity_page page_;
 };
 

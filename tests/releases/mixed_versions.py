@@ -111,6 +111,8 @@ def use_features(cluster, earlier, current, is_rolling=True):
             if address == cluster.addresses[0]:
                 for each in cluster.nodes.values():
                     each.run("logged race")
+                    ids = features.reply(each, "ids").split()
+                    check("listener" in ids and "erased" not in ids, f"the ids are {ids}")
 
     with cluster:
         cluster.is_past = True

@@ -57,8 +57,8 @@ TEST_CASE_FIXTURE(stepping_file, "replication/stepped_query: the steps give whol
   CHECK(names_of_events(0, 100) == "01245z");
   CHECK(names_of_events(1, 3) == "124");
   CHECK(steps == 3);
-  CHECK(run<casty::entity_page>(names_query(0, "3", 100)).entities == name_list{"4", "5", "z"});
-  CHECK(run<casty::entity_page>(names_query(0, "", 2)).entities == name_list{"0", "1"});
+  CHECK(run<casty::entity_page>(names_query(0, {"3", 100})).entities == name_list{"4", "5", "z"});
+  CHECK(run<casty::entity_page>(names_query(0, {"", 2})).entities == name_list{"0", "1"});
   CHECK(steps == 2);
 }
 

@@ -133,6 +133,8 @@ struct snapshot_result {
 struct entity_page {
   journal_status status = {};
   std::vector<std::string> entities;  ///< empty after the last name
+  /// Journals leave it empty. Within casty, it may have the type of each entity's last event.
+  std::vector<std::optional<stored_type>> last_types = {};
 };
 
 /// An event of any entity, with its position in the whole journal.

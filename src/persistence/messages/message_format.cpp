@@ -83,6 +83,11 @@ bool is_erased_event(const stored_value& event) {
   return event.type.label().name == wire::name_of<entity_erased>;
 }
 
+bool may_leave_blank(const stored_type& last_event) noexcept {
+  const std::string_view name = last_event.label().name;
+  return name == wire::name_of<messages_record> || name == wire::name_of<entity_erased>;
+}
+
 namespace {
 
 using reader_positions = boost::container::small_vector<std::size_t, 2>;

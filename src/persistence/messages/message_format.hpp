@@ -163,6 +163,8 @@ struct messages_record {
 /// The event `casty.erased`. As a snapshot, it replaces the snapshots before that event.
 [[nodiscard]] stored_value erased_event();
 [[nodiscard]] bool is_erased_event(const stored_value& event);
+/// True for these two types. After any other last event, an entity has events of its own.
+[[nodiscard]] bool may_leave_blank(const stored_type& last_event) noexcept;
 
 struct decoded_message {
   std::size_t position;  // in the protocol

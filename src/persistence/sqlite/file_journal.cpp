@@ -59,6 +59,10 @@ class file_journal::opened_store final : public streams::stream_store {
                 reply_to<entity_page> done) override {
     query(shard, detail::list_request{std::string(previous), count_max}, std::move(done));
   }
+  void entities_with_types(std::uint32_t shard, std::string_view previous, std::size_t count_max,
+                           reply_to<entity_page> done) override {
+    query(shard, detail::list_request{std::string(previous), count_max, true}, std::move(done));
+  }
   void events(std::uint32_t shard, std::uint64_t previous, std::size_t count_max,
               reply_to<event_stream_page> done) override {
     query(shard, detail::read_request{previous, count_max}, std::move(done));

@@ -260,13 +260,27 @@ bool stream_entities::scan_rows(std::int64_t stream, std::string_view previous,
   return true;
 }
 
-entity_page stream_entities::names(std::int64_t stream, std::string_view previous,
-                                   std::size_t count_max, step_deadline deadline) {
+std::optional<stored_type> stream_entities::type_of_last_event(const named_row& entity) try {
+  const std::vector<record_place>& places = entity.row.newest.places;
+  if (places.empty()) {
+    return std::nullopt;
+  }
+  return record_of(entity, places.back(), streams::record_kind::events)->values.back().type;
+} catch (const stream_damage&) {
+  return std::nullopt;  // a load of the entity reports it
+}
+
+entity_page stream_entities::names(std::int64_t stream, const detail::list_request& request,
+                                   step_deadline deadline) {
+  const std::size_t count_max = request.count_max;
   entity_page page;
-  (void)scan_rows(stream, previous, [&](const named_row& each) {
+  (void)scan_rows(stream, request.previous, [&](const named_row& each) {
     if (page.entities.size() < count_max && each.row.last != 0 &&
         !each.name.starts_with(detail::claims_prefix)) {
       page.entities.push_back(each.name);
+      if (request.with_last_types) {
+        page.last_types.push_back(type_of_last_event(each));
+      }
     }
     if (page.entities.size() < count_max && deadline.has_passed()) {
       page.status = streams::unfinished_query();

@@ -16,6 +16,7 @@
 #include "persistence/sqlite/step_deadline.hpp"
 #include "persistence/sqlite/stream_chunks.hpp"
 #include "persistence/sqlite/stream_rows.hpp"
+#include "persistence/store_requests.hpp"
 
 namespace casty::sqlite {
 
@@ -64,8 +65,8 @@ class stream_entities {
   [[nodiscard]] event_page load(std::int64_t stream, std::string_view name, std::uint64_t previous,
                                 std::size_t count_max, step_deadline deadline = {});
   [[nodiscard]] snapshot_result load_snapshot(std::int64_t stream, std::string_view name);
-  [[nodiscard]] entity_page names(std::int64_t stream, std::string_view previous,
-                                  std::size_t count_max, step_deadline deadline = {});
+  [[nodiscard]] entity_page names(std::int64_t stream, const detail::list_request& request,
+                                  step_deadline deadline = {});
   /// @param end  Of the visible records.
   [[nodiscard]] event_stream_page events(std::int64_t stream, std::uint64_t previous,
                                          std::uint64_t end, std::size_t count_max,
@@ -100,6 +101,8 @@ class stream_entities {
   // Passes the rows after `previous` to `take`, until it returns false. True if none is left.
   bool scan_rows(std::int64_t stream, std::string_view previous,
                  const std::function<bool(const named_row&)>& take);
+  // Nothing if the row itself does not have the place of that event, or the record is damaged.
+  [[nodiscard]] std::optional<stored_type> type_of_last_event(const named_row& entity);
   // Like `deleted_to`, for each record of a long read.
   [[nodiscard]] std::uint64_t deleted_to_by_filter(std::int64_t stream, std::string_view name);
   [[nodiscard]] named_row& row_in_batch(std::string_view name);

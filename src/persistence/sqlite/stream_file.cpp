@@ -295,8 +295,7 @@ snapshot_result stream_file::run(const copy_request<detail::find_request>& reque
 
 entity_page stream_file::run(const copy_request<detail::list_request>& request) {
   return query_index<entity_page>(request, {}, [&](auto& index, auto& copy) {
-    return index.names(copy.stream, request.request.previous, request.request.count_max,
-                       deadline_of_query(request.is_step));
+    return index.names(copy.stream, request.request, deadline_of_query(request.is_step));
   });
 }
 

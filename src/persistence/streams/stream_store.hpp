@@ -147,6 +147,11 @@ class stream_store {
                              reply_to<snapshot_result> done) = 0;
   virtual void entities(std::uint32_t shard, std::string_view previous, std::size_t count_max,
                         reply_to<entity_page> done) = 0;
+  /// Like `entities`, but a file also fills `entity_page::last_types`.
+  virtual void entities_with_types(std::uint32_t shard, std::string_view previous,
+                                   std::size_t count_max, reply_to<entity_page> done) {
+    entities(shard, previous, count_max, std::move(done));
+  }
   /// Like `event_journal::read`. The position of an event is its index.
   virtual void events(std::uint32_t shard, std::uint64_t previous, std::size_t count_max,
                       reply_to<event_stream_page> done) = 0;

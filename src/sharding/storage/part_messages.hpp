@@ -65,6 +65,22 @@ struct part_values {
   bool with_times = false;
 };
 
+// A `list` may also tell which names `omit_blank` would keep. A node of 0.7 refuses a value in a
+// new field, so this uses two fields that it ignores there.
+
+[[nodiscard]] inline part_values list_with_marks(std::uint64_t count_max, std::string previous) {
+  return {.number = count_max, .names = {std::move(previous)}, .with_times = true};
+}
+[[nodiscard]] inline bool wants_marks(const part_values& request) noexcept {
+  return request.with_times;
+}
+/// For the next of the `names`.
+inline void add_mark(part_values& listed, bool is_kept) { listed.records += is_kept ? '1' : '0'; }
+/// False if the host has not found out.
+[[nodiscard]] inline bool is_marked_as_kept(const part_values& listed, std::size_t at) noexcept {
+  return at < listed.records.size() && listed.records[at] == '1';
+}
+
 struct part_reply {
   static constexpr fixed_name stored_name{"casty.part_reply"};
 

@@ -10,6 +10,7 @@
 #include "persistence/commit_times.hpp"
 #include "persistence/messages/message_format.hpp"
 #include "persistence/skipping_journal.hpp"
+#include "replication/shard_journal.hpp"
 #include "sharding/storage/journal_calls.hpp"
 #include "sharding/storage/shard_access.hpp"
 
@@ -55,7 +56,9 @@ part_operations::part_operations(detail::cell* self, const type_storage& type, s
 task<part_values> part_operations::run(part_operation operation, part_values arguments) {
   switch (operation) {
     case part_operation::list:
-      return list(arguments.names.empty() ? "" : arguments.names.front(), arguments.number);
+      return list({arguments.names.empty() ? "" : arguments.names.front(),
+                   std::clamp<std::size_t>(arguments.number, 1, part_page_max),
+                   wants_marks(arguments)});
     case part_operation::read:
       return read(arguments.number);
     case part_operation::digest:
@@ -80,11 +83,18 @@ task<part_values> part_operations::run(part_operation operation, part_values arg
   }
 }
 
-task<part_values> part_operations::list(std::string previous, std::uint64_t count_max) {
-  auto listing =
-      list_names(self_, store_, previous, std::clamp<std::size_t>(count_max, 1, part_page_max));
+task<part_values> part_operations::list(detail::list_request request) {
+  auto listing = checked_call<entity_page>(self_, [&](reply_to<entity_page> done) {
+    auto* const stream = dynamic_cast<replication::stream_journal*>(&*store_);
+    stream != nullptr ? stream->list(request, std::move(done))
+                      : store_->entities(request.previous, request.count_max, std::move(done));
+  });
   entity_page page = co_await listing;
-  co_return part_values{.names = std::move(page.entities)};
+  part_values listed{.names = std::move(page.entities)};
+  for (const std::optional<stored_type>& each : page.last_types) {
+    add_mark(listed, each && !detail::may_leave_blank(*each));
+  }
+  co_return listed;
 }
 
 task<event_stream_page> part_operations::read_page(std::uint64_t previous) const {
@@ -327,7 +337,7 @@ task<part_values> part_operations::find_unerased(std::string prefix) {
       }
     }
     if (!listed.names.empty()) {
-      auto listing = list(listed.names.back(), open_lookups_max);
+      auto listing = list({listed.names.back(), open_lookups_max});
       listed = co_await listing;
     }
   }

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "persistence/store_requests.hpp"
 #include "sharding/storage/part_messages.hpp"
 #include "sharding/storage/type_storage.hpp"
 
@@ -22,7 +23,7 @@ class part_operations {
   [[nodiscard]] task<part_values> run(part_operation operation, part_values arguments);
 
  private:
-  [[nodiscard]] task<part_values> list(std::string previous, std::uint64_t count_max);
+  [[nodiscard]] task<part_values> list(detail::list_request request);
   [[nodiscard]] task<event_stream_page> read_page(std::uint64_t previous) const;
   [[nodiscard]] task<part_values> read(std::uint64_t previous);
   [[nodiscard]] task<part_values> digest(std::uint64_t previous);
