@@ -265,6 +265,7 @@ if is_variable('casty_cluster_dep')
   if get_option('b_sanitize') == 'none'
     main_paths = executable(
       'bench_main_paths',
+      'instructions/feature_paths.cpp',
       'instructions/main_paths.cpp',
       'support/slow_clock.cpp',
       cpp_args: casty_warnings,

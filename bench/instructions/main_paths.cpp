@@ -8,9 +8,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
-#include <cstdlib>
 #include <exception>
-#include <functional>
 #include <future>
 #include <iostream>
 #include <memory>
@@ -24,8 +22,8 @@
 #include "casty/cluster.hpp"
 #include "casty/persistence.hpp"
 #include "casty/runtime/metrics.hpp"
+#include "instructions/counted_path.hpp"
 #include "support/require.hpp"
-#include "support/slow_clock.hpp"
 
 struct Add {};
 struct GetSum {
@@ -45,6 +43,9 @@ struct Deposited {
 namespace {
 
 namespace behaviors = casty::behaviors;
+using bench::arguments;
+using bench::serve;
+using bench::timeout;
 
 struct Run {
   std::int64_t count;
@@ -57,7 +58,6 @@ struct Driver : casty::protocol<Run, Next> {};
 using driver_context = casty::actor_context<Driver>;
 using handling = casty::task<casty::behavior<Driver>>;
 
-constexpr casty::duration timeout = casty::duration::seconds(600);
 constexpr casty::entity_type<Adder> adders("adders");
 constexpr casty::entity_type<Account> accounts("accounts");
 
@@ -65,22 +65,6 @@ constexpr casty::entity_type<Account> accounts("accounts");
 constexpr std::int64_t job_accounts = 2000;
 constexpr std::int64_t job_in_flight = 64;
 constexpr std::size_t job_note_bytes = 200;
-
-struct arguments {
-  std::string path;
-  std::int64_t slowdown = 1;
-  std::vector<std::string> addresses;
-};
-
-/// Exits at the end of the input, because nodes with slow clocks would take long to leave.
-[[noreturn]] void serve(const arguments& given, const std::function<void(std::int64_t)>& perform) {
-  bench::slow_down_clocks(given.slowdown);
-  for (std::int64_t count = 0; std::cin >> count;) {
-    perform(count);
-    std::cout << "{}\n" << std::flush;
-  }
-  std::_Exit(0);
-}
 
 casty::behavior<Adder> adder() {
   return behaviors::with_state<Adder>(
@@ -301,6 +285,7 @@ int main(int count, char** words) try {
   if (given.path == "job" && !given.addresses.empty()) {
     serve_job(given);
   }
+  bench::serve_if_feature(given);
   throw std::runtime_error("'" + given.path + "' is not a path, or lacks its addresses");
 } catch (const std::exception& failed) {
   std::cerr << failed.what() << '\n';

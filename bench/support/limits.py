@@ -48,6 +48,14 @@ PATHS = {
     "hosted_tell": Size(2000, 40_000),
     "hosted_ask": Size(2000, 10_000),
     "remote_ask": Size(500, 4000),
+    "json_read": Size(5, 50),
+    "json_write": Size(5, 50),
+    "byte_vector": Size(10, 500),
+    "hash_pool": Size(10_000, 10_000),
+    "named_spawn": Size(2000, 2000),
+    # The warm-up stores the events that the counted round reads.
+    "listed_id": Size(2000, 10_000),
+    "projected_event": Size(10_000, 10_000),
     # After a shorter warm-up, casty has not begun to index the events.
     "job": Size(24_000, 12_000, hosts=3),
 }
@@ -63,7 +71,7 @@ def count_once(options: argparse.Namespace, path: str) -> dict[str, float]:
     """
     size = PATHS[path]
     if options.tiny:
-        size = dataclasses.replace(size, warm_up=1, counted=10)
+        size = dataclasses.replace(size, warm_up=10, counted=10)
     memory = pathlib.Path("/dev/shm")
     with servers_in(memory if os.access(memory, os.W_OK) else options.scratch) as servers:
         program = servers.start(
