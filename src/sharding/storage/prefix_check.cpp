@@ -20,7 +20,7 @@ struct prefix_record {
 
 namespace {
 
-constexpr std::size_t page_names = 64;
+constexpr std::size_t page_names_max = 64;
 
 bool is_name_of_user(std::string_view name) {
   return !name.empty() && !name.starts_with("casty.") && !parse_own_name(name);
@@ -49,10 +49,12 @@ bool is_left_behind(std::string_view name, const std::string& former, const std:
   return !name.empty() && name.starts_with(former) && !is_completed;
 }
 
-// Empty if no entity has the prefix.
+// Empty if no entity has the prefix. Usually the first name decides, so the pages grow from there.
 task<std::string> first_name_with(detail::cell* self, journal store, std::string prefix) {
-  for (std::string previous = prefix; previous.starts_with(prefix);) {
-    const entity_page page = co_await list_names(self, store, previous, page_names);
+  std::size_t count = 1;
+  for (std::string previous = prefix; previous.starts_with(prefix);
+       count = std::min(4 * count, page_names_max)) {
+    const entity_page page = co_await list_names(self, store, previous, count);
     if (page.entities.empty()) {
       break;
     }
