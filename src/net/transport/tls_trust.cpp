@@ -2,27 +2,49 @@
 
 #include <openssl/err.h>
 #include <openssl/x509.h>
+#include <openssl/x509v3.h>
 
 namespace casty::net {
 
 namespace {
 
-// Two authorities can have the same name, so the signature decides. The issuer of a trusted
-// certificate may be unknown. Then the name must do: the operator has put the list into the file.
-bool revokes(X509_CRL* list, const X509* certificate, const X509* issuer) noexcept {
+// After a change of its key, an authority has two certificates from the same parent.
+bool has_same_parent(X509* one, X509* other) noexcept {
+  const ASN1_OCTET_STRING* const key = X509_get0_authority_key_id(one);
+  const ASN1_OCTET_STRING* const other_key = X509_get0_authority_key_id(other);
+  return X509_self_signed(one, 1) != 1 && X509_issuer_name_cmp(one, other) == 0 &&
+         (key == nullptr || other_key == nullptr || ASN1_OCTET_STRING_cmp(key, other_key) == 0);
+}
+
+// Two authorities can have the same name, so the signature decides.
+bool is_signed_by(X509_STORE_CTX* verification, X509_CRL* list, X509* issuer) noexcept {
+  bool is_signed = X509_CRL_verify(list, X509_get0_pubkey(issuer)) == 1;
+  STACK_OF(X509)* const others = X509_STORE_CTX_get1_certs(verification, X509_CRL_get_issuer(list));
+  for (int at = 0; at < sk_X509_num(others) && !is_signed; ++at) {
+    X509* const other = sk_X509_value(others, at);
+    is_signed =
+        has_same_parent(other, issuer) && X509_CRL_verify(list, X509_get0_pubkey(other)) == 1;
+  }
+  sk_X509_pop_free(others, X509_free);
+  return is_signed;
+}
+
+// The issuer of a trusted certificate may be unknown. Then the name must do: the operator has put
+// the list into the file.
+bool revokes(X509_STORE_CTX* verification, X509_CRL* list, const X509* certificate,
+             X509* issuer) noexcept {
   X509_REVOKED* entry = nullptr;
   constexpr int is_listed = 1;  // 2 stands for an entry of a delta that ends a hold
   return X509_CRL_get0_by_serial(list, &entry, X509_get0_serialNumber(certificate)) == is_listed &&
-         (issuer == nullptr || X509_CRL_verify(list, X509_get0_pubkey(issuer)) == 1);
+         (issuer == nullptr || is_signed_by(verification, list, issuer));
 }
 
-bool is_revoked(X509_STORE_CTX* verification, const X509* certificate,
-                const X509* issuer) noexcept {
+bool is_revoked(X509_STORE_CTX* verification, const X509* certificate, X509* issuer) noexcept {
   STACK_OF(X509_CRL)* const lists =
       X509_STORE_CTX_get1_crls(verification, X509_get_issuer_name(certificate));
   bool is_listed = false;
   for (int at = 0; at < sk_X509_CRL_num(lists) && !is_listed; ++at) {
-    is_listed = revokes(sk_X509_CRL_value(lists, at), certificate, issuer);
+    is_listed = revokes(verification, sk_X509_CRL_value(lists, at), certificate, issuer);
   }
   sk_X509_CRL_pop_free(lists, X509_CRL_free);
   return is_listed;

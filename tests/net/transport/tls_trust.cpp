@@ -156,6 +156,19 @@ TEST_CASE_FIXTURE(company, "net/transport/tls_trust: a second root of one name h
   }
 }
 
+TEST_CASE_FIXTURE(company, "net/transport/tls_trust: an authority may revoke with its new key") {
+  openssl(
+      "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 500 -subj /CN=west "
+      "-keyout renewed.key -out renewed.pem -addext basicConstraints=critical,CA:true "
+      "-CA root.pem -CAkey root.key");
+  std::vector<std::string> ca{"root.pem", "renewed.pem", list("renewed")};
+  CHECK(admits(*this, files_of("a", ca), "c"));
+
+  ca.push_back(list("renewed", "c"));
+
+  CHECK_FALSE(admits(*this, files_of("a", ca), "c"));
+}
+
 TEST_CASE_FIXTURE(company, "net/transport/tls_trust: each list counts, in any file") {
   const std::string empty = list("east");
   const std::string with_b = list("east", "b");
