@@ -135,19 +135,30 @@ std::string log_path_of(std::filesystem::path file) {
   return file.string() + "-wal";
 }
 
+enum class log_content : std::uint8_t { missing, empty, present };
+
+log_content content_of_log(const std::string& path) {
+  if (!detail::path_exists(path)) {
+    return log_content::missing;
+  }
+  std::error_code unknown;  // then it counts as present
+  return std::filesystem::is_empty(path, unknown) ? log_content::empty : log_content::present;
+}
+
 // After a crash, the log has the newest events. Without it, the file would count as damaged.
 void refuse_log_left_behind(const storage_check& check, const std::string& file) {
   const std::string former = sqlite_path_of(check.former_name());
   const std::string log = log_path_of(file);
   const bool is_other_file = detail::path_exists(former) &&
                              os::identity_of(former.c_str()) != os::identity_of(file.c_str());
-  if (former.empty() || is_other_file || detail::path_exists(log)) {
+  if (former.empty() || is_other_file) {
     return;
   }
   // A link may have taken the place of the file.
   const std::string left =
       detail::path_exists(former + "-wal") ? former + "-wal" : log_path_of(former);
-  reject_if(detail::path_exists(left),
+  // A program that has only read the moved file leaves an empty log beside it.
+  reject_if(content_of_log(left) > content_of_log(log),
             "the file of the storage was moved without its write-ahead log; move '" + left +
                 "' to '" + log + "'");
 }

@@ -115,9 +115,11 @@ bool may_quote_password(const std::string& conninfo) {
     }
     const bool is_quoted = name == "host" || name == "hostaddr" || name == "dbname" ||
                            name == "user" || name == "service";
-    return is_quoted && value.find('=') != std::string::npos;
+    return is_quoted &&
+           (value.find('=') != std::string::npos || value.find("://") != std::string::npos);
   };
-  return std::ranges::any_of(values_of(conninfo), is_mistaken) || has_stray_at_sign(conninfo);
+  return std::ranges::any_of(with_environment(values_of(conninfo)), is_mistaken) ||
+         has_stray_at_sign(conninfo);
 }
 
 std::string name_of_database(const std::string& conninfo) {

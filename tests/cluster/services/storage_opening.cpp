@@ -137,6 +137,9 @@ TEST_CASE("persistence/postgres/connection_string: a name has what the environme
   CHECK(is_complete_name(name_of_database("postgresql://db/bank")));
   CHECK_FALSE(is_complete_name(name_of_database("service=books host=db dbname=bank")));
   CHECK_FALSE(is_complete_name(name_of_database("host=db dbname=''")));
+
+  const variable database("PGDATABASE", "postgresql://me:secret@db/bank");
+  CHECK(name_of_database("host=db") == "postgresql://");
 }
 
 TEST_CASE_FIXTURE(deployment, "persistence/postgres/session: it reconnects only to its journal") {
@@ -161,6 +164,7 @@ TEST_CASE("persistence/postgres/connection_string: the name of a database has no
   CHECK(name_of_database("postgres://me:5/cr@db/bank") == "postgresql://");
   CHECK(name_of_database("postgres://me@eu:5/cr@db/bank") == "postgresql://");
   CHECK(name_of_database("postgres://db:5?user=me&password=se@cret") == "postgresql://");
+  CHECK(name_of_database("dbname=postgresql://me:secret@db/bank") == "postgresql://");
   CHECK(name_of_database("host=@pg dbname=bank@eu") == "host='@pg' dbname='bank@eu'");
   CHECK(name_of_database("postgres://db/bank@eu") == "host='db' dbname='bank@eu'");
   CHECK(name_of_database("postgres://me:x@%40pg/a%40b?user=me@eu") == "host='@pg' dbname='a@b'");

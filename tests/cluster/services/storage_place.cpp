@@ -168,6 +168,16 @@ TEST_CASE_FIXTURE(project, "cluster/services/storage_opening: a log lies at the 
   CHECK(start("sqlite:new.db").c_str() == Contains("has opened its storage"));
 }
 
+TEST_CASE_FIXTURE(project, "cluster/services/storage_opening: an empty log does not hide a log") {
+  REQUIRE(start("sqlite:a.db").c_str() == Contains("has opened its storage"));
+  files.put("a.db-wal", "the newest events");
+
+  fs::rename("a.db", "b.db");
+  files.put("b.db-wal", "");  // as after `sqlite3 -readonly`
+
+  CHECK(start("sqlite:b.db").c_str() == Contains("moved without its write-ahead log"));
+}
+
 TEST_CASE_FIXTURE(project, "cluster/services/storage_opening: a link does not hide a log") {
   REQUIRE(start("sqlite:a.db").c_str() == Contains("has opened its storage"));
   files.put("a.db-wal", "");  // as after a crash
