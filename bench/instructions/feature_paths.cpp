@@ -60,6 +60,7 @@ constexpr std::int64_t stored_sensors = 2000;
 // One operation writes or reads a list of 100 structs, which has about 7 KB.
 [[noreturn]] void serve_json(const arguments& given) {
   std::vector<Reading> readings;
+  readings.reserve(100);
   for (std::int64_t at = 0; at < 100; ++at) {
     readings.push_back({"hall " + std::to_string(at), 1'800'000'000 + (at * 60),
                         20 + (static_cast<double>(at) / 8), at % 7 != 0});

@@ -90,7 +90,7 @@ void append_json_text(std::string& to, std::string_view text) {
   to += '"';
   for (;;) {
     const std::size_t plain = length_of_plain_text(text);
-    to.append(text.data(), plain);
+    to += std::string_view(text.data(), plain);
     if (plain == text.size()) {
       break;
     }

@@ -17,8 +17,8 @@ struct holder_bits {
   static constexpr std::uint32_t gate = 1U << 16U;  // the unit of their count
   static constexpr std::uint32_t holders = gate - 1;
   static constexpr std::uint32_t shortcut = 1U << 29U;  // see reply_shortcut.hpp
-  static constexpr std::uint32_t parked = 1U << 30U;   // the reply waits for the last gate
-  static constexpr std::uint32_t refused = 1U << 31U;  // a commit has failed; it stays set
+  static constexpr std::uint32_t parked = 1U << 30U;    // the reply waits for the last gate
+  static constexpr std::uint32_t refused = 1U << 31U;   // a commit has failed; it stays set
   static constexpr std::uint32_t gates = shortcut - gate;
 };
 
