@@ -158,7 +158,7 @@ def two_processes() -> Iterator[Goal]:
 
 def local_entities() -> Iterator[Goal]:
     for operation, form, limit in (("tell", "sharded", 3), ("ask", "sharded", 2.5),
-                                   ("tell", "hosted", 6), ("ask", "hosted", 32)):
+                                   ("tell", "hosted", 6), ("ask", "hosted", 12)):
         for workers in (1, 2):
             yield Goal(LOCAL_ENTITIES, f"{operation} to a {form} entity, {workers} w",
                        f"{operation}_{form}/workers:{workers}/over_plain", limit, unit="x")

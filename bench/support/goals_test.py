@@ -131,7 +131,7 @@ class Goals(unittest.TestCase):
         self.assertEqual(judge(goal, {goal.bench: [120], goal.over: [100]})["verdict"], "met")
 
     def test_each_way_to_a_local_entity_has_its_goal_on_one_worker_and_on_two(self):
-        limits = {"tell_sharded": 3, "ask_sharded": 2.5, "tell_hosted": 6, "ask_hosted": 32}
+        limits = {"tell_sharded": 3, "ask_sharded": 2.5, "tell_hosted": 6, "ask_hosted": 12}
         expected = {f"{name}/workers:{workers}": limit
                     for name, limit in limits.items() for workers in (1, 2)}
         self.assertEqual({goal.bench: goal.at_most for goal in goals.local_entities()},
