@@ -118,8 +118,9 @@ bool may_quote_password(const std::string& conninfo) {
     return is_quoted &&
            (value.find('=') != std::string::npos || value.find("://") != std::string::npos);
   };
-  return std::ranges::any_of(with_environment(values_of(conninfo)), is_mistaken) ||
-         has_stray_at_sign(conninfo);
+  connection_values values = values_of(conninfo);
+  values.merge(values_from(libpq().PQconndefaults()));  // they also complete a service
+  return std::ranges::any_of(values, is_mistaken) || has_stray_at_sign(conninfo);
 }
 
 std::string name_of_database(const std::string& conninfo) {

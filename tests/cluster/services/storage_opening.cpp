@@ -140,6 +140,7 @@ TEST_CASE("persistence/postgres/connection_string: a name has what the environme
 
   const variable database("PGDATABASE", "postgresql://me:secret@db/bank");
   CHECK(name_of_database("host=db") == "postgresql://");
+  CHECK(name_of_database("service=books") == "postgresql://");
 }
 
 TEST_CASE_FIXTURE(deployment, "persistence/postgres/session: it reconnects only to its journal") {
