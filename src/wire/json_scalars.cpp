@@ -89,12 +89,12 @@ void check_local_time(std::string_view text) {
 void append_json_text(std::string& to, std::string_view text) {
   to += '"';
   for (;;) {
-    const std::size_t plain = length_of_plain_text(text);
-    to += std::string_view(text.data(), plain);
-    if (plain == text.size()) {
+    const std::string_view plain(text.begin(), text.begin() + length_of_plain_text(text));
+    to += plain;
+    if (plain.size() == text.size()) {
       break;
     }
-    text.remove_prefix(plain);
+    text.remove_prefix(plain.size());
     text.remove_prefix(append_escaped_character(to, text));
   }
   to += '"';
