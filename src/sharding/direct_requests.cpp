@@ -8,7 +8,7 @@ namespace casty::sharding {
 
 namespace {
 
-// Each new request looks at all of them.
+// The limit is low, because each new request is compared with all open ones.
 constexpr std::size_t direct_requests_max = 16;
 
 }  // namespace

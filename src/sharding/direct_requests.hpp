@@ -51,7 +51,7 @@ class direct_requests {
  private:
   struct sent_request {
     std::uint64_t number;
-    const detail::cell* entity;  // an entity gets another one only by an event
+    const detail::cell* entity;  // identifies it, because only an event can replace its actor
     detail::ask_state* attempt;
   };
 

@@ -10,7 +10,8 @@ namespace casty::cluster {
 namespace {
 
 constexpr const char* stopped_members_key = "casty\nstopped";
-// The shards of a type that no program has hosted since still name an earlier member.
+// The list keeps earlier members, too: a type that the last runs have not hosted still has one of
+// them as the former owner of its shards.
 constexpr std::size_t stopped_members_max = 64;
 
 }  // namespace

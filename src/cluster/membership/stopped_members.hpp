@@ -15,13 +15,13 @@ namespace casty::cluster {
 /// them after its restart. Without such a record, as after a crash, the leader waits for the lease.
 class stopped_members {
  public:
-  /// @param own  What this node has stored with the log that it continues.
+  /// @param own  The members that this node has stored with the log that it continues.
   stopped_members(std::vector<member_id> own, gossip& records);
 
-  /// Learns from the changed record of another member, whatever its key.
+  /// Takes each changed record of another member, and ignores those with other keys.
   void read(const gossip& records, member_id writer, const std::string& key);
   [[nodiscard]] bool contains(member_id member) const noexcept { return known_.contains(member); }
-  /// What this node stores when its present member has stopped.
+  /// The list that this node stores when its present member has stopped.
   [[nodiscard]] std::vector<member_id> own_with(member_id present) const;
 
  private:

@@ -21,7 +21,7 @@ constexpr std::size_t removal_round_max = 32;
 constexpr std::size_t batch_rows_max = 16'384;
 // The first repetitions are enough for the log.
 constexpr std::size_t repeats_max = 16;
-// They take about three times as long as the lookup of one row.
+// Each lookup also teaches the `deletion_filter` so many rows. More would delay single reads.
 constexpr std::size_t rows_learned_at_once = 8;
 
 }  // namespace
