@@ -446,6 +446,7 @@ unit_tests = {
     'cluster/membership/stopped_members.cpp',
     'persistence/detail/key_records_entity_refs.cpp',
     'persistence/detail/command_batch_tells.cpp',
+    'persistence/detail/reply_slots.cpp',
     'persistence/entities/stored_names.cpp',
     'remote/dropped_fields.cpp',
     'remote/peer_names.cpp',

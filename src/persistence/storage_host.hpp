@@ -2,11 +2,14 @@
 /// The storage of a shard, as its event-sourced actors see it.
 #pragma once
 
+#include <cstddef>
 #include <string_view>
+#include <vector>
 
 #include "casty/core/detail/fencing_token.hpp"
 #include "casty/core/task.hpp"
 #include "casty/persistence/journal.hpp"
+#include "persistence/one_time_key.hpp"
 
 namespace casty::detail {
 
@@ -33,6 +36,12 @@ class storage_host : public entity_host {
   [[nodiscard]] virtual task<const log_place*> log_of_descendant(const entity_log& log) const = 0;
   [[nodiscard]] virtual const wake_host& wakes() const noexcept = 0;
   [[nodiscard]] virtual const storage_places& places() const noexcept = 0;
+
+  // They are virtual because only the cluster's library links OpenSSL.
+  /// Encrypts the bytes with a new key.
+  [[nodiscard]] virtual one_time_key encrypt(std::vector<std::byte>& bytes) const = 0;
+  /// False if the bytes belong to another key, or have changed.
+  [[nodiscard]] virtual bool decrypt(std::vector<std::byte>& bytes, one_time_key key) const = 0;
 };
 
 [[nodiscard]] inline const storage_host& storage_of(const fencing_token& token) noexcept {

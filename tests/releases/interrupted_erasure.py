@@ -101,6 +101,27 @@ class Rollback(ErasureTest):
     def test_three_current_nodes_finish_the_erasure_of_the_release(self):
         self.interrupt(self.diaries(3, "versioned"), self.older, self.program)
 
+    def test_the_release_erases_a_large_reply_that_is_stored_beside_the_events(self):
+        diaries = self.diaries(1)
+        large_text = "SECRET" * 1000
+        diaries.start(self.program)
+        diaries.ask(f"write alice {large_text} 1")
+        self.assertEqual(diaries.ask(f"write alice {large_text} 1"), ["1", large_text])
+        diaries.stop()
+        self.assertIn(b"casty.replies_0/diaries/alice", diaries.files[0].read_bytes())
+
+        diaries.start(self.older)
+        self.assertEqual(diaries.ask("write alice SECRET 150"), ["2", large_text])
+        diaries.ask("erase alice")
+        wait_until("no file has the text", lambda: not diaries.has_secret())
+        diaries.stop()
+
+        diaries.start(self.program)
+        diaries.ask(f"write alice {large_text} 1")
+        self.assertEqual(diaries.ask("write alice AGAIN 1"), ["1", large_text])
+        diaries.stop()
+        self.casty("journal", "check", "--file", diaries.files[0])
+
 
 def main():
     tool, program, meson, *compiler = sys.argv[1:]

@@ -84,6 +84,8 @@ class node_shards final : public casty::detail::shard_directory, public cluster_
   // From any thread.
 
   [[nodiscard]] hosted_types& hosted() noexcept { return hosted_; }
+  /// Others cannot predict it. In a simulation, it follows from the seed.
+  [[nodiscard]] std::uint64_t secret_number() { return transport_.random(); }
   /// Sets the flag of a type on this member, and publishes it for the leader's clients.
   void mark_hosted(const std::string& type, bool is_hosted) {
     *hosted_.flag_of(type) = is_hosted;

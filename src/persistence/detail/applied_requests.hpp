@@ -5,20 +5,33 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "casty/persistence/detail/request_records.hpp"
+#include "persistence/one_time_key.hpp"
 
 namespace casty::detail {
 
 struct fencing_token;
+
+/// It stands for a large reply in the record of a request. See `reply_slots`.
+struct reply_location {
+  static constexpr fixed_name stored_name{"casty.reply_location"};
+
+  std::uint32_t slot = 0;
+  one_time_key key = {};
+};
 
 /// Records are never dropped by age, because a request can be delayed for any time. They are
 /// dropped when the sender has got its reply, or when it is not a member of the cluster any more.
 class request_records {
  public:
   using reply = std::optional<stored_value>;  // nothing: the handler gave none
+  /// A recovery may not learn that a request has ended. Its slot may then have another key already.
+  using places = std::map<std::uint32_t, std::set<one_time_key>>;  // by slot
 
   /// Answers a request that was applied before, and fails one whose sender does not wait any more.
   /// False for a new request.
@@ -37,15 +50,28 @@ class request_records {
   void drop_replies() noexcept;
   void clear() noexcept;
 
+  // For `reply_slots`.
+  /// Returns the record with the place instead of its reply.
+  [[nodiscard]] stored_value move_reply(const stored_value& record, const reply_location& place);
+  /// The places of all requests that may be repeated.
+  [[nodiscard]] places used_places() const;
+  /// Takes the reply from the bytes of a record that `move_reply` has replaced.
+  void restore_reply(byte_view record);
+
  private:
+  struct kept_reply {
+    reply given;
+    std::unique_ptr<reply_location> place;  // null: the record has the reply
+  };
   struct sender {
     std::uint64_t open_from = 0;
-    std::map<std::uint64_t, reply> replies = {};
+    std::map<std::uint64_t, kept_reply> replies = {};
     bool is_in_order = false;  // its oldest open request has come since the last recovery
   };
 
   void drop_removed(const fencing_token& token);
   sender& update(const request_id& latest);
+  [[nodiscard]] kept_reply* find(std::uint64_t member, std::uint64_t number);
 
   std::map<std::uint64_t, sender> senders_;
 };

@@ -1,5 +1,6 @@
 #include "persistence/detail/command_batch.hpp"
 
+#include <algorithm>
 #include <exception>
 #include <iterator>
 #include <new>
@@ -173,6 +174,11 @@ inline bool command_batch::is_time_over() noexcept {
   return now - ends_->opened_at_ns >= open_time_max.count();
 }
 
+inline bool command_batch::has_large_reply() const {
+  return bytes_ >= reply_slots::large_bytes &&
+         std::ranges::any_of(records_, reply_slots::has_large_reply);
+}
+
 task<behavior_base> command_batch::join_and_write(decision& made) {
   join(made);
   remaining_steps steps{.erases = made.draft != nullptr && made.draft->erases(),
@@ -180,7 +186,7 @@ task<behavior_base> command_batch::join_and_write(decision& made) {
   steps.writes = is_open() && (commands_ >= commands_max_ || bytes_ >= full_bytes ||
                                made.ends_batch || steps.erases || is_last_behavior(made.next) ||
                                state_->is_snapshot_due(records_.size()) || is_time_over());
-  if (steps.writes && !state_->needs_preparation()) {
+  if (steps.writes && !state_->needs_preparation() && !has_large_reply()) {
     steps.writes = false;
     steps.append = begin_write(0);
     steps.awaits_append = !steps.append.await_ready();
@@ -267,6 +273,11 @@ held_replies command_batch::take_replies() noexcept {
 task<void> command_batch::write() {
   if (!is_open()) {
     co_return;
+  }
+  if (has_large_reply()) {  // the batch stays open, so an entity that ends meanwhile still writes
+                            // it
+    auto moving = state_->move_large_replies(records_);
+    co_await moving;
   }
   held_replies replies = take_replies();
   std::uint64_t epoch = 0;

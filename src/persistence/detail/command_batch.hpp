@@ -136,6 +136,7 @@ class command_batch {
   [[nodiscard]] task<behavior_base> finish(remaining_steps steps, behavior_base next);
 
   // The steps of `write`.
+  [[nodiscard]] bool has_large_reply() const;
   [[nodiscard]] held_replies take_replies() noexcept;
   [[nodiscard]] task<std::uint64_t> prepare_write(held_replies& replies);
   [[nodiscard]] open_append begin_write(std::uint64_t epoch);

@@ -131,6 +131,11 @@ task<void> entity_state::replay() {
       co_await log_.yield_replay(page.last);
     }
   }
+  // Outside of a shard, an actor may find records of requests, but gets no repetitions.
+  if (!requests_.used_places().empty() && fencing_token_of(log_.actor()) != nullptr) {
+    auto loading = slots().load(requests_, log_);
+    co_await loading;
+  }
   snapshots_.end_replay(begun);
   if (messages_ != nullptr) {
     messages_->note_snapshot(begun.newest);
@@ -291,6 +296,17 @@ void entity_state::drop_shared_replies() noexcept {
   }
 }
 
+reply_slots& entity_state::slots() {
+  if (slots_ == nullptr) {
+    slots_ = std::make_unique<reply_slots>();
+  }
+  return *slots_;
+}
+
+task<void> entity_state::move_large_replies(std::vector<stored_value>& records) {
+  return slots().fill(records, requests_, log_);
+}
+
 // A key alone does not make an entity exist, so the write ends with the mark of a blank one.
 pending<journal_status> entity_state::append(std::vector<stored_value>& records,
                                              std::uint64_t epoch) {
@@ -316,6 +332,12 @@ void entity_state::committed() {
     messages_->committed();
   }
   drop_expired_keys();
+  if (slots_ != nullptr) [[unlikely]] {
+    slots_->clear_unused(requests_, log_);
+    if (slots_->empty()) {
+      slots_.reset();
+    }
+  }
   if (watchers_ != nullptr) [[unlikely]] {
     const duration now = system_of(log_.actor())->now();
     watchers_->notify(now);

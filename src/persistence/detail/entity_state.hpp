@@ -15,6 +15,7 @@
 #include "persistence/detail/applied_requests.hpp"
 #include "persistence/detail/entity_snapshots.hpp"
 #include "persistence/detail/key_records.hpp"
+#include "persistence/detail/reply_slots.hpp"
 #include "persistence/entities/entity_watchers.hpp"
 #include "persistence/log/entity_log.hpp"
 #include "persistence/messages/entity_messages.hpp"
@@ -83,6 +84,8 @@ class entity_state {
   [[nodiscard]] bool needs_preparation() const {
     return messages_ != nullptr && messages_->needs_preparation();
   }
+  /// Call it before `append` if a record `has_large_reply`. See `reply_slots`.
+  [[nodiscard]] task<void> move_large_replies(std::vector<stored_value>& records);
   /// Adds the unwritten records of `messages`.
   [[nodiscard]] pending<journal_status> append(std::vector<stored_value>& records,
                                                std::uint64_t epoch);
@@ -128,6 +131,7 @@ class entity_state {
   [[nodiscard]] key_records& live_keys();
   /// Frees their memory, even if no further request has a key.
   void drop_expired_keys();
+  [[nodiscard]] reply_slots& slots();
   [[nodiscard]] const message_limits& limits() const noexcept;
   [[nodiscard]] task<void> replay();
   [[nodiscard]] task<void> replay_with_fallback();
@@ -145,6 +149,7 @@ class entity_state {
   early_snapshot early_snapshot_ = early_snapshot::none;
   std::uint32_t requests_stored_again_ = 0;  // with the last snapshot
   request_records requests_;
+  std::unique_ptr<reply_slots> slots_;  // null while none is filled
   std::unique_ptr<entity_messages> messages_;
   std::unique_ptr<key_records> keys_;
   std::unique_ptr<entity_watchers> watchers_;

@@ -50,6 +50,32 @@ stored_value record_of(const request_id& applied, const request_records::reply& 
   return stored_value::of(record);
 }
 
+// No type of a program has this version, so a release without slots cannot take a place for a
+// reply.
+constexpr std::uint32_t version_of_place = 0;
+
+stored_value record_of(const request_id& applied, const reply_location& place) {
+  stored_value stored = stored_value::of(place);
+  wire::type_label label = stored.type.label();
+  label.version = version_of_place;
+  stored.type = stored_type(label);
+  return record_of(applied, request_records::reply(std::move(stored)));
+}
+
+bool has_place(const request_record& record) {
+  return record.reply && record.reply->version == version_of_place &&
+         record.reply->type == wire::name_of<reply_location>;
+}
+
+request_records::reply take_reply(request_record& record) {
+  if (!record.reply) {
+    return std::nullopt;
+  }
+  const reply_record& known = *record.reply;
+  return stored_value{stored_type(wire::type_label{known.type, known.version, known.description}),
+                      std::move(record.reply->bytes)};
+}
+
 }  // namespace
 
 void request_scope::reply_again(const void* message,
@@ -119,21 +145,21 @@ bool request_records::settle(const request_scope& request, const void* message,
   if (applied == known.replies.end()) {
     refuse_number(request, message, failure_cause::stale_attempt);
   } else {
-    request.reply_again(message, applied->second);
+    request.reply_again(message, applied->second.given);
   }
   return true;
 }
 
 stored_value request_records::add(const request_id& applied, reply given) {
   stored_value record = record_of(applied, given);
-  update(applied).replies.insert_or_assign(applied.number, std::move(given));
+  update(applied).replies.insert_or_assign(applied.number, kept_reply{std::move(given), nullptr});
   return record;
 }
 
 void request_records::drop_replies() noexcept {
   for (auto& [member, known] : senders_) {
-    for (auto& [number, given] : known.replies) {
-      given.reset();
+    for (auto& [number, kept] : known.replies) {
+      kept = {};
     }
   }
 }
@@ -147,15 +173,15 @@ bool request_records::restore(const stored_value& stored) {
     return false;
   }
   auto record = wire::decode_stored<request_record>(stored.type.label(), stored.bytes);
-  reply given;
-  if (record.reply) {
-    const reply_record& known = *record.reply;
-    given =
-        stored_value{stored_type(wire::type_label{known.type, known.version, known.description}),
-                     std::move(record.reply->bytes)};
+  kept_reply kept;
+  if (has_place(record)) {
+    kept.place = std::make_unique<reply_location>(wire::decode_stored<reply_location>(
+        stored_type::of<reply_location>().label(), record.reply->bytes));
+  } else {
+    kept.given = take_reply(record);
   }
   update({record.sender, record.number, record.open_from})
-      .replies.insert_or_assign(record.number, std::move(given));
+      .replies.insert_or_assign(record.number, std::move(kept));
   return true;
 }
 
@@ -163,11 +189,50 @@ std::vector<stored_value> request_records::stored(const fencing_token& token) {
   drop_removed(token);
   std::vector<stored_value> records;
   for (const auto& [sender, known] : senders_) {
-    for (const auto& [number, given] : known.replies) {
-      records.push_back(record_of({sender, number, known.open_from}, given));
+    for (const auto& [number, kept] : known.replies) {
+      const request_id applied{sender, number, known.open_from};
+      records.push_back(kept.place ? record_of(applied, *kept.place)
+                                   : record_of(applied, kept.given));
     }
   }
   return records;
+}
+
+request_records::kept_reply* request_records::find(std::uint64_t member, std::uint64_t number) {
+  const auto known = senders_.find(member);
+  if (known == senders_.end()) {
+    return nullptr;
+  }
+  const auto kept = known->second.replies.find(number);
+  return kept == known->second.replies.end() ? nullptr : &kept->second;
+}
+
+stored_value request_records::move_reply(const stored_value& record, const reply_location& place) {
+  const auto whole = wire::decode_stored<request_record>(record.type.label(), record.bytes);
+  if (kept_reply* const kept = find(whole.sender, whole.number)) {
+    kept->place = std::make_unique<reply_location>(place);
+  }
+  return record_of({whole.sender, whole.number, whole.open_from}, place);
+}
+
+request_records::places request_records::used_places() const {
+  places used;
+  for (const auto& [member, known] : senders_) {
+    for (const auto& [number, kept] : known.replies) {
+      if (kept.place) {
+        used[kept.place->slot].insert(kept.place->key);
+      }
+    }
+  }
+  return used;
+}
+
+void request_records::restore_reply(byte_view record) {
+  auto whole =
+      wire::decode_stored<request_record>(stored_type::of<request_record>().label(), record);
+  if (kept_reply* const kept = find(whole.sender, whole.number); kept != nullptr && kept->place) {
+    kept->given = take_reply(whole);
+  }
 }
 
 }  // namespace casty::detail

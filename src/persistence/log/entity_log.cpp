@@ -237,7 +237,7 @@ pending<journal_status> entity_log::save_snapshot(const std::function<stored_sna
                                                   std::uint32_t keep) const {
   return request_timed<journal_status>(
       actor_, *named_, journal_operation::snapshot, [&](reply_to<journal_status> done) {
-        place_->save_snapshot(*this, make(), keep, std::move(done));
+        place_->save_snapshot(*this, *id_, make(), keep, std::move(done));
       });
 }
 
@@ -247,8 +247,9 @@ pending<snapshot_result> entity_log::load_note(std::string_view prefix) const {
   });
 }
 
-void entity_log::save_note(std::string_view prefix, stored_snapshot note) const {
-  store()->save_snapshot(std::string(prefix) + *id_, std::move(note), 1, ignored);
+void entity_log::save_note(std::string_view prefix, stored_snapshot note,
+                           reply_to<journal_status> done) const {
+  place_->save_snapshot(*this, std::string(prefix) + *id_, std::move(note), 1, std::move(done));
 }
 
 task<deletion_range> entity_log::range_to(std::uint64_t sequence, std::string_view activity) const {
@@ -277,7 +278,7 @@ task<void> entity_log::delete_now(std::uint64_t sequence, std::string_view activ
 task<void> entity_log::replace_snapshots(stored_snapshot snapshot,
                                          std::string_view activity) const {
   auto saving = ask_journal<journal_status>(actor_, [&](reply_to<journal_status> done) {
-    place_->save_snapshot(*this, std::move(snapshot), 1, std::move(done));
+    place_->save_snapshot(*this, *id_, std::move(snapshot), 1, std::move(done));
   });
   result<journal_status> reply = co_await saving;
   (void)checked(std::move(reply), activity);

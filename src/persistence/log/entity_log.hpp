@@ -138,8 +138,9 @@ class entity_log {
                                                       std::uint32_t keep) const;
   /// A note is a snapshot under the name of the log with a prefix. It is only valid in its journal.
   [[nodiscard]] pending<snapshot_result> load_note(std::string_view prefix) const;
-  /// Does not wait for the journal.
-  void save_note(std::string_view prefix, stored_snapshot note) const;
+  /// Replaces the note, unless that has a higher number.
+  void save_note(std::string_view prefix, stored_snapshot note,
+                 reply_to<journal_status> done = ignored) const;
   /// Does not wait for the journal. An export or a projection may postpone the deletion.
   void delete_events(std::uint64_t sequence) const { place_->delete_events(*this, sequence); }
   /// The same without a wait for projections. It may be lost, so repeat it while records are left.

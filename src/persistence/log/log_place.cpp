@@ -20,9 +20,10 @@ void log_place::append(const entity_log& log, std::vector<stored_value>& events,
   log.named_journal()->persist(log.id(), log.sequence(), std::move(events), std::move(done));
 }
 
-void log_place::save_snapshot(const entity_log& log, stored_snapshot&& snapshot, std::uint32_t keep,
+void log_place::save_snapshot(const entity_log& log, std::string_view name,
+                              stored_snapshot&& snapshot, std::uint32_t keep,
                               reply_to<journal_status>&& done) const {
-  store(log)->save_snapshot(log.id(), std::move(snapshot), keep, std::move(done));
+  store(log)->save_snapshot(name, std::move(snapshot), keep, std::move(done));
 }
 
 void log_place::delete_events(const entity_log& log, std::uint64_t sequence) const {

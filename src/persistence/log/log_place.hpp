@@ -62,7 +62,9 @@ class log_place {
   [[nodiscard]] virtual const journal& store(const entity_log& log) const noexcept;
   virtual void append(const entity_log& log, std::vector<stored_value>& events,
                       append_options options, reply_to<journal_status>&& done) const;
-  virtual void save_snapshot(const entity_log& log, stored_snapshot&& snapshot, std::uint32_t keep,
+  /// @param name  That of the log, or of one of its notes.
+  virtual void save_snapshot(const entity_log& log, std::string_view name,
+                             stored_snapshot&& snapshot, std::uint32_t keep,
                              reply_to<journal_status>&& done) const;
   /// False if `open` is a call of the journal. Otherwise it may wait for its shard alone.
   [[nodiscard]] virtual bool opens_without_call() const noexcept { return false; }

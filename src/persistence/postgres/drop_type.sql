@@ -81,7 +81,7 @@ $$;
 CREATE TEMPORARY TABLE dropped ON COMMIT DROP AS
   SELECT id, whole = subject AND NOT is_list AS is_entity
     FROM asked, casty.entities, encode(name, 'escape') AS whole,
-         regexp_replace(whole, '^casty\.[a-z_]+/', '') AS subject,
+         regexp_replace(whole, '^casty\.[a-z_0-9]+/', '') AS subject,
          regexp_replace(subject, ':([0-9]+ of [0-9]+|num_shards)$', '') AS list_owner,
          LATERAL (SELECT list_owner <> subject AND whole !~ '^casty\.(claims|prefix|data)/'
                      AND (starts_with(list_owner, cluster)
@@ -90,7 +90,7 @@ CREATE TEMPORARY TABLE dropped ON COMMIT DROP AS
       -- remembered ids
       WHEN is_list THEN list_owner = owner
       -- entities, and the notes about them
-      WHEN whole = subject OR whole ~ '^casty\.(snapshots|owner)/'
+      WHEN whole = subject OR whole ~ '^casty\.(snapshots|owner|replies_[0-9]+)/'
         THEN deletes_entities AND starts_with(subject, prefix)
       WHEN whole ~ '^casty\.(claims|prefix|data)/' THEN starts_with(subject || '/', owner || '/')
       -- statuses, wake lists, and offsets of projections

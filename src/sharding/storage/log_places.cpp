@@ -200,13 +200,14 @@ void fenced_place::send(const write& sent, std::vector<stored_value>& events,
 }
 
 // A stream gives each record the epoch of its shard itself, and a file has only one user.
-void fenced_place::save_snapshot(const entity_log& log, stored_snapshot&& snapshot,
-                                 std::uint32_t keep, reply_to<journal_status>&& done) const {
+void fenced_place::save_snapshot(const entity_log& log, std::string_view name,
+                                 stored_snapshot&& snapshot, std::uint32_t keep,
+                                 reply_to<journal_status>&& done) const {
   if (auto* const fenced = dynamic_cast<detail::fenced_snapshots*>(&*store(log))) {
-    fenced->save_snapshot_as({token_->group, access().epoch(), token_->may_move}, log.id(),
+    fenced->save_snapshot_as({token_->group, access().epoch(), token_->may_move}, name,
                              std::move(snapshot), keep, std::move(done));
   } else {
-    limited_place::save_snapshot(log, std::move(snapshot), keep, std::move(done));
+    limited_place::save_snapshot(log, name, std::move(snapshot), keep, std::move(done));
   }
 }
 

@@ -74,7 +74,8 @@ class fenced_place : public limited_place {
   fenced_place(const shard_access& access, const detail::fencing_token& token) noexcept
       : limited_place(access, &token.epoch), token_(&token) {}
 
-  void save_snapshot(const detail::entity_log& log, stored_snapshot&& snapshot, std::uint32_t keep,
+  void save_snapshot(const detail::entity_log& log, std::string_view name,
+                     stored_snapshot&& snapshot, std::uint32_t keep,
                      reply_to<journal_status>&& done) const final;
   void call_failed(const detail::entity_log& log, const error& failure) const final;
   [[nodiscard]] bool has_lease() const noexcept final { return token_->host->has_lease(); }

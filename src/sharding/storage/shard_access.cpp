@@ -9,6 +9,7 @@
 #include "sharding/shard_runner.hpp"
 #include "sharding/storage/deletion_gate.hpp"
 #include "sharding/storage/descendant_search.hpp"
+#include "sharding/storage/one_time_cipher.hpp"
 #include "sharding/storage/type_projections.hpp"
 
 namespace casty::sharding {
@@ -332,6 +333,16 @@ task<const detail::log_place*> shard_access::log_of_descendant(
   auto searching = belongs_in_stream(log, *store());
   const bool is_in_stream = co_await searching;
   co_return is_in_stream ? stream_place_.get() : nullptr;
+}
+
+detail::one_time_key shard_access::encrypt(std::vector<std::byte>& bytes) const {
+  const detail::one_time_key key{.high = shards_->secret_number(), .low = shards_->secret_number()};
+  encrypt_once(bytes, key);
+  return key;
+}
+
+bool shard_access::decrypt(std::vector<std::byte>& bytes, detail::one_time_key key) const {
+  return decrypt_once(bytes, key);
 }
 
 }  // namespace casty::sharding

@@ -134,6 +134,9 @@ class shard_access final : public detail::storage_host {
       const detail::entity_log& log) const override;
   [[nodiscard]] const shard_wakes& wakes() const noexcept override { return wakes_; }
   [[nodiscard]] const detail::storage_places& places() const noexcept override { return places_; }
+  [[nodiscard]] detail::one_time_key encrypt(std::vector<std::byte>& bytes) const override;
+  [[nodiscard]] bool decrypt(std::vector<std::byte>& bytes,
+                             detail::one_time_key key) const override;
 
  private:
   [[nodiscard]] std::string closure_by(const part_status& status) const;
