@@ -423,6 +423,7 @@ unit_tests = {
     'sharding/hosting.cpp',
     'sharding/shard_finishing.cpp',
     'sharding/awaited_parcel.cpp',
+    'runtime/state/send_watch.cpp',
     'sharding/storage/type_projections_erasure.cpp',
     'sharding/walk/snapshot_walk_deployments.cpp',
     'persistence/entities/outside_calls_owners.cpp',

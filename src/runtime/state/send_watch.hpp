@@ -48,6 +48,10 @@ class send_watch {
   }
 
   [[nodiscard]] static bool is_active() noexcept { return current != nullptr; }
+  /// The value for `direct_inbox`. Watched code may change the worker or the trace of its thread.
+  [[nodiscard]] static const worker_inbox* unless_active(const worker_inbox* direct) noexcept {
+    return is_active() ? no_inbox() : direct;
+  }
   /// False if the caller sends the message.
   [[nodiscard]] static bool takes(envelope* message) noexcept {
     if (current == nullptr ||
@@ -70,7 +74,10 @@ class send_watch {
     pause() noexcept : paused_(std::exchange(current, nullptr)) {}
     pause(const pause&) = delete;
     pause& operator=(const pause&) = delete;
-    ~pause() { current = paused_; }
+    ~pause() {
+      current = paused_;
+      direct_inbox = unless_active(direct_inbox);
+    }
 
    private:
     send_watch* paused_;
