@@ -29,7 +29,8 @@ namespace {
 using cluster::erasure_order;
 
 constexpr duration erasure_attempt_timeout = duration::seconds(5);  // a failover may lose a call
-constexpr duration erasure_pause = duration::milliseconds(200);
+constexpr detail::retry_pauses erasure_pauses{.first = duration::milliseconds(5),
+                                              .longest = duration::milliseconds(200)};
 // A caller cannot know how long a history is. So the default timeout, and any longer one, begins
 // again whenever the deletion has advanced. A caller with a shorter one needs a prompt reply.
 constexpr duration renewed_timeout_min = duration::seconds(30);
@@ -51,7 +52,7 @@ class eraser {
         order_(&order),
         client_(self),
         layout_(erasable_layout(client_, order.type)),
-        retries_({erasure_pause}, client_.now() + order.timeout) {}
+        deadline_(client_.now() + order.timeout) {}
 
   task<bool> run() {
     detail::check_entity_id(order_->id);
@@ -69,7 +70,7 @@ class eraser {
   task<bool> review() {
     const duration begins_at = client_.now() + descendant_review_delay;
     while (client_.now() < begins_at && !detail::system_of(self_)->has_run_hooks) {
-      auto pausing = client_.pause(erasure_pause);
+      auto pausing = client_.pause(erasure_pauses.longest);
       co_await pausing;
     }
     auto checking = check_descendants("the entity is erased, but");
@@ -79,7 +80,7 @@ class eraser {
 
  private:
   [[nodiscard]] duration attempt_timeout() const noexcept {
-    return std::clamp(retries_.time_left(client_.now()), duration::milliseconds(1),
+    return std::clamp(deadline_ - client_.now(), duration::milliseconds(1),
                       erasure_attempt_timeout);
   }
 
@@ -92,7 +93,7 @@ class eraser {
   task<void> pause_or_give_up(std::string reason) {
     auto pausing = client_.pause(std::min(attempt_timeout(), retries_.next_pause()));
     co_await pausing;
-    if (retries_.has_ended(client_.now())) {
+    if (client_.now() >= deadline_) {
       throw error(errc::timeout, reason);
     }
   }
@@ -126,7 +127,7 @@ class eraser {
   void note_progress(std::uint64_t records_left) {
     if (order_->timeout >= renewed_timeout_min && records_left != 0 &&
         std::exchange(records_left_, records_left) != records_left) {
-      retries_ = detail::retry_schedule({erasure_pause}, client_.now() + order_->timeout);
+      deadline_ = client_.now() + order_->timeout;
     }
   }
 
@@ -193,7 +194,8 @@ class eraser {
   const erasure_order* order_;
   part_client client_;
   storage_layout layout_;
-  detail::retry_schedule retries_;
+  duration deadline_;
+  detail::retry_schedule retries_{erasure_pauses};
   std::uint64_t records_left_ = 0;
 };
 

@@ -8,7 +8,6 @@
 #include <iostream>
 #include <stdexcept>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -29,6 +28,7 @@
 #include "observe/query.hpp"
 #include "os/standard_streams.hpp"
 #include "output.hpp"
+#include "poll_pauses.hpp"
 #include "report.hpp"
 #include "send.hpp"
 #include "transfers.hpp"
@@ -43,7 +43,6 @@ using tool::exit_failed;
 using tool::exit_usage;
 using tool::print;
 
-constexpr std::chrono::milliseconds poll_interval{200};
 // A node leaves within 20 s, and an unreachable one is removed within 15 s.
 constexpr std::chrono::seconds change_timeout{25};
 
@@ -67,12 +66,13 @@ void confirm(const arguments& asked, const std::string& plan) {
 json::object poll(const std::function<json::object()>& ask, json::object status,
                   const std::function<bool(const json::object&)>& has_happened) {
   const auto deadline = std::chrono::steady_clock::now() + change_timeout;
+  const tool::poll_pauses pauses;
   while (!has_happened(status)) {
     if (std::chrono::steady_clock::now() > deadline) {
       throw std::runtime_error("this takes longer than " + std::to_string(change_timeout.count()) +
                                " s; watch it with casty cluster members");
     }
-    std::this_thread::sleep_for(poll_interval);
+    pauses.sleep();
     status = ask();
   }
   return status;
@@ -299,6 +299,7 @@ int drain(const arguments& asked, const tool::node_client& node) {
     const tool::own_stores own = tool::own_stores_in(current);
     return own.draining == own.count;
   });
+  const tool::poll_pauses pauses;
   for (std::string shown;; status = node.status()) {
     const tool::own_stores own = tool::own_stores_in(status);
     if (own.count < before.count || own.count == 0 || own.draining != own.count) {
@@ -314,7 +315,7 @@ int drain(const arguments& asked, const tool::node_client& node) {
     if (std::exchange(shown, progress) != progress) {
       std::cerr << progress;
     }
-    std::this_thread::sleep_for(poll_interval);
+    pauses.sleep();
   }
 }
 
@@ -330,6 +331,7 @@ int backup(const arguments& asked, const tool::node_client& node) {
     throw tool::usage_error("the path is too long");
   }
   json::value number;
+  const tool::poll_pauses pauses;
   for (json::object status = node.send(request);; status = node.status()) {
     const json::object* const last = tool::find_backup(status, asked.type);
     if (last == nullptr || (!number.is_null() && number != last->at("number"))) {
@@ -347,7 +349,7 @@ int backup(const arguments& asked, const tool::node_client& node) {
       print((asked.is_json ? json::serialize(result) : path) + "\n");
       return exit_done;
     }
-    std::this_thread::sleep_for(poll_interval);
+    pauses.sleep();
   }
 }
 
@@ -362,8 +364,9 @@ int erase_entity(const arguments& asked) {
   confirm(asked, "The entity " + name + " loses its events, snapshots and reminders for good.");
   const auto listing = json::value_to<std::string>(node.send("erase " + query).at("listing"));
   json::value page;
+  const tool::poll_pauses pauses;
   while (page.is_null()) {
-    std::this_thread::sleep_for(poll_interval);
+    pauses.sleep();
     page = node.send("entities-page " + listing).at("page");
   }
   if (page.at("entities").as_array().empty()) {

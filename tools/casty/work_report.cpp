@@ -7,7 +7,6 @@
 #include <iostream>
 #include <stdexcept>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include <boost/json/serialize.hpp>
@@ -17,6 +16,7 @@
 #include "node_client.hpp"
 #include "observe/query.hpp"
 #include "output.hpp"
+#include "poll_pauses.hpp"
 #include "table.hpp"
 
 namespace tool {
@@ -153,8 +153,9 @@ std::string time_column(const boost::json::value& event) {
 boost::json::array await_rows(const node_client& node, const std::string& request) {
   const std::string listing = work_field(node.send(request), "listing");
   boost::json::value page;
+  const poll_pauses pauses;
   while (page.is_null()) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    pauses.sleep();
     page = node.send("entities-page " + listing).at("page");
   }
   return page.at("entities").as_array();
