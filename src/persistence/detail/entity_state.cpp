@@ -92,6 +92,7 @@ task<void> entity_state::replay() {
   drop_shared_replies();
   entity_->reset_state();
   requests_.clear();
+  slots_.reset();
   keys_.reset();
   if (messages_ != nullptr) {
     messages_->reset();
@@ -334,9 +335,6 @@ void entity_state::committed() {
   drop_expired_keys();
   if (slots_ != nullptr) [[unlikely]] {
     slots_->clear_unused(requests_, log_);
-    if (slots_->empty()) {
-      slots_.reset();
-    }
   }
   if (watchers_ != nullptr) [[unlikely]] {
     const duration now = system_of(log_.actor())->now();
@@ -387,6 +385,9 @@ task<journal_status> entity_state::store_records_again() {
     if (!log_.try_end_append(reply, false)) {
       co_return status_of_call(std::move(reply));
     }
+  }
+  if (slots_ != nullptr) {
+    slots_->clear_unused(requests_, log_);
   }
   co_return journal_status();
 }

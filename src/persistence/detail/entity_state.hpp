@@ -149,7 +149,7 @@ class entity_state {
   early_snapshot early_snapshot_ = early_snapshot::none;
   std::uint32_t requests_stored_again_ = 0;  // with the last snapshot
   request_records requests_;
-  std::unique_ptr<reply_slots> slots_;  // null while none is filled
+  std::unique_ptr<reply_slots> slots_;  // null until a reply is large
   std::unique_ptr<entity_messages> messages_;
   std::unique_ptr<key_records> keys_;
   std::unique_ptr<entity_watchers> watchers_;

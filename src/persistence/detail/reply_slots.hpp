@@ -4,7 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <set>
+#include <map>
 #include <vector>
 
 #include "casty/core/task.hpp"
@@ -22,8 +22,8 @@ namespace casty::detail {
 ///
 /// Invariants:
 ///  - A slot is durable before a record refers to it.
-///  - The number of a slot's note is at most that of the log's next event. So the next note
-///    replaces it.
+///  - Each note of a slot has a higher number than the stored one, which would otherwise stay. So a
+///    slot is loaded before its first use: it may be left from an entity that was dropped.
 ///
 /// @thread  The thread of the actor.
 class reply_slots {
@@ -42,13 +42,22 @@ class reply_slots {
   /// Gives the requests their replies, at the end of a replay. The repetition of a request whose
   /// slot is damaged fails with no_reply.
   [[nodiscard]] task<void> load(request_records& requests, const entity_log& log);
-  /// Call it after a commit. It does not wait for the journal.
+  /// Call it after each append, because a recovery no longer finds the slot of a request that has
+  /// ended. It does not wait for the journal.
   void clear_unused(const request_records& requests, const entity_log& log);
 
-  [[nodiscard]] bool empty() const noexcept { return filled_.empty(); }
-
  private:
-  std::set<std::uint32_t> filled_;
+  struct slot_state {
+    std::uint64_t number = 0;  // of its newest note
+    bool is_filled = false;
+  };
+
+  /// Notes the state of the slot, unless the journal fails.
+  [[nodiscard]] task<result<snapshot_result>> read(std::uint32_t slot, const entity_log& log);
+  void save(std::uint32_t slot, std::vector<std::byte> bytes, const entity_log& log,
+            reply_to<journal_status> done);
+
+  std::map<std::uint32_t, slot_state> known_;
 };
 
 }  // namespace casty::detail

@@ -198,6 +198,31 @@ TEST_CASE("persistence/reply_slots: an erasure clears the slots that it finds in
   CHECK(t.bytes_in_slot(0) == 0);
 }
 
+TEST_CASE(
+    "persistence/reply_slots: the snapshot of an idle entity clears the slots that it omits") {
+  const casty::snapshot_policy often{.events = 2};
+  cart_kit t;
+  REQUIRE(t.kit.ask<Add>(carts["a"], large_line('a')));
+  t.kit.restart();
+  (void)t.kit.system().host(carts, cart(), {.snapshots = often});
+  REQUIRE(t.bytes_in_slot(0) != 0);
+
+  REQUIRE(t.kit.ask<Show>(carts["a"]));
+
+  CHECK(t.bytes_in_slot(0) == 0);
+}
+
+TEST_CASE("persistence/reply_slots: a reply replaces a slot that a dropped entity has left") {
+  cart_kit t;
+  const casty::stored_snapshot left{.sequence = 1000, .state = casty::stored_value::of(Added{})};
+  t.kit.journal()->save_snapshot("casty.replies_0/carts/a", left, 1, casty::ignored);
+  REQUIRE(t.bytes_in_slot(0) == left.state.bytes.size());
+
+  REQUIRE(t.kit.ask<Add>(carts["a"], large_line('a')));
+
+  CHECK(t.bytes_in_slot(0) > casty::detail::reply_slots::large_bytes);
+}
+
 TEST_CASE("persistence/reply_slots: a file does not grow with the replies that senders have got") {
   constexpr std::size_t commands = 60;
   const std::string megabyte(1'000'000, 'a');
