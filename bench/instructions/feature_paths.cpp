@@ -1,4 +1,4 @@
-// The paths of single features for `bench/run counts`: JSON, routers, listings and projections.
+// The paths of single features for `bench/run counts`: JSON, routers, listings and so on.
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -30,6 +30,9 @@ struct Record {
   casty::reply_to<casty::done> reply_to;
 };
 struct Recorded {};
+struct RecordAndShow {
+  casty::reply_to<std::string> reply_to;
+};
 struct Perform {
   std::int64_t count;
   casty::reply_to<casty::done> reply_to;
@@ -178,6 +181,28 @@ void project(const hosted_sensors& hosted, const std::string& name, std::int64_t
   });
 }
 
+// A command stores an event, and replies with 20 KB.
+[[noreturn]] void serve_large_reply(const arguments& given) {
+  constexpr casty::entity_type<RecordAndShow> charts("charts");
+  casty::clustered_actor_system node(
+      {.workers = 1, .log = casty::log_level::warning, .storage = "sqlite:charts.db"});
+  const auto show = [](casty::entity_context<RecordAndShow, Recorded>& ctx,
+                       const RecordAndShow& /*m*/) {
+    ctx.persist(Recorded{});
+    return std::string(20'000, 'x');
+  };
+  node.host(charts, behaviors::entity(
+                        0, casty::on_event<Recorded>([](int& count, Recorded /*e*/) { ++count; }),
+                        casty::on_command<RecordAndShow>(show)));
+  node.started();
+  bench::serve(given, [&](std::int64_t count) {
+    for (; count > 0; --count) {
+      bench::require(node.ask<RecordAndShow>(charts["a"]).get().size() == 20'000,
+                     "the reply is wrong");
+    }
+  });
+}
+
 }  // namespace
 
 }  // namespace features
@@ -194,6 +219,9 @@ void bench::serve_if_feature(const arguments& given) {
   }
   if (given.path == "named_spawn") {
     features::serve_named_spawn(given);
+  }
+  if (given.path == "large_reply") {
+    features::serve_large_reply(given);
   }
   if (given.path == "listed_id" || given.path == "projected_event") {
     features::serve_stored(given);

@@ -56,13 +56,17 @@ PATHS = {
     # The warm-up stores the events that the counted round reads.
     "listed_id": Size(2000, 10_000),
     "projected_event": Size(10_000, 10_000),
+    "large_reply": Size(500, 1000),
     # After a shorter warm-up, casty has not begun to index the events.
     "job": Size(24_000, 12_000, hosts=3),
 }
+CODE = "hosted_code"  # the size of a program with one hosted type
+CODE_PROGRAM = "service_node"
+NAMES = [*PATHS, CODE]
 
 
 def selected(pattern: str | None) -> list[str]:
-    return [path for path in PATHS if re.search(pattern or "", path)]
+    return [path for path in NAMES if re.search(pattern or "", path)]
 
 
 def count_once(options: argparse.Namespace, path: str) -> dict[str, float]:
@@ -85,6 +89,15 @@ def count_once(options: argparse.Namespace, path: str) -> dict[str, float]:
         raise RuntimeError("the profile has no function that waits; use a build with symbols, "
                            "or correct the names in bench/support/work_counts.py")
     return {name: count / size.counted for name, count in work_counts.work_of(profile).items()}
+
+
+def size_of_code(build: pathlib.Path) -> dict[str, float]:
+    """Of its code and constants, without the shared libraries."""
+    printed = subprocess.run(["size", build / f"bench/bench_{CODE_PROGRAM}"], capture_output=True,
+                             text=True, check=False)
+    if printed.returncode != 0:
+        raise RuntimeError(printed.stderr)
+    return {"bytes": int(printed.stdout.splitlines()[1].split()[0])}
 
 
 def build_of(folder: pathlib.Path) -> dict[str, str]:
@@ -131,7 +144,7 @@ def store(file: pathlib.Path, build: dict[str, str], counts: Counts) -> None:
     limits = stored_limits(file, build) | {
         path: {name: limit_of(count) for name, count in each.items()}
         for path, each in counts.items()}
-    in_order = {path: limits[path] for path in PATHS if path in limits}
+    in_order = {path: limits[path] for path in NAMES if path in limits}
     file.write_text(json.dumps({"build": build, "limits": in_order}, indent=1) + "\n")
 
 
@@ -146,7 +159,7 @@ def table(runs: dict[str, list[dict[str, float]]], limits: Counts) -> Iterator[l
     for path, counts in medians(runs).items():
         for name, count in counts.items():
             values, limit = [each[name] for each in runs[path]], limits.get(path, {}).get(name)
-            digits = 0 if name == "instructions" else 2
+            digits = 0 if name in ("instructions", "bytes") else 2
             yield [path, name, f"{count:,.{digits}f}",
                    f"{min(values):,.{digits}f} to {max(values):,.{digits}f}",
                    "" if limit is None else f"{limit:,.{digits}f}", verdict(count, limit)]
@@ -167,7 +180,8 @@ def check(options: argparse.Namespace) -> tuple[list[list[str]], list[str]]:
     for path in selected(options.filter):
         say(f"counts: {path}")
         try:
-            runs[path] = [count_once(options, path) for _ in range(options.repeat)]
+            runs[path] = ([size_of_code(options.build)] if path == CODE
+                          else [count_once(options, path) for _ in range(options.repeat)])
         except RuntimeError as problem:
             say(f"bench/run: counts: {path}: {problem}")
             failed.append(f"counts/{path}")

@@ -90,6 +90,7 @@ class Limits(unittest.TestCase):
 
     def test_each_count_of_each_path_has_a_stored_limit(self) -> None:
         stored = json.loads(limits.FILE.read_text())["limits"]
+        self.assertEqual(set(stored.pop(limits.CODE)), {"bytes"})
         self.assertEqual({path: set(each) for path, each in stored.items()},
                          {path: {"instructions", *work_counts.CALLS} for path in limits.PATHS})
 
