@@ -239,7 +239,12 @@ if is_variable('casty_cluster_dep')
       cpp_args: casty_warnings,
       dependencies: cluster_dep,
     ),
-    executable('bench_store_client', 'replication/store_client.cpp', cpp_args: casty_warnings),
+    executable(
+      'bench_store_client',
+      'replication/store_client.cpp',
+      cpp_args: [casty_warnings, libpq.found() ? '-DCASTY_HAS_POSTGRES' : []],
+      dependencies: libpq,
+    ),
   ]
   test(
     'bench run replication',
@@ -275,7 +280,7 @@ if is_variable('casty_cluster_dep')
       'bench run counts',
       python,
       args: [files('run'), 'counts', '--build', meson.project_build_root(), '--tiny'],
-      depends: main_paths,
+      depends: [main_paths, replication_programs],
       suite: 'bench',
       timeout: 600,
     )
@@ -329,7 +334,7 @@ endif
 
 test('bench goals', python, args: files('support/goals_test.py'), suite: 'bench')
 test('bench limits', python, args: files('support/limits_test.py'), suite: 'bench')
-test('bench steadiness', python, args: files('support/steadiness_test.py'), suite: 'bench')
+test('bench rounds', python, args: files('support/rounds_test.py'), suite: 'bench')
 test('bench commit', python, args: files('support/commit_test.py'), suite: 'bench')
 test('bench interruption', python, args: files('support/interruption_test.py'), suite: 'bench')
 needs_test = [files('support/needs_test.py'), meson.project_build_root()]
@@ -393,6 +398,22 @@ if libcrypto.found() and libssl.found()
     cpp_args: casty_warnings,
     dependencies: casty_http_dep,
   )
+  bench_operations = executable(
+    'bench_operations',
+    'replication/operations_node.cpp',
+    cpp_args: casty_warnings,
+    dependencies: casty_http_dep,
+  )
+  if get_option('tests').allowed()
+    test(
+      'bench operations',
+      python,
+      args: [files('operations'), '--tiny', meson.project_build_root()],
+      depends: [bench_operations, casty_tool],
+      suite: 'bench',
+      timeout: 120,
+    )
+  endif
   bench_archives = executable(
     'bench_archives',
     'replication/archives.cpp',

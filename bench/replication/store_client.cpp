@@ -1,4 +1,6 @@
-// The client of Redis, etcd and web services: bench_store_client redis|redis_on_disk|etcd|http.
+// The client of Redis, etcd, PostgreSQL and web services.
+//
+//   bench_store_client redis|redis_on_disk|etcd|postgres|http
 //
 // Reads commands from its standard input, and prints a line of JSON for each:
 //
@@ -15,6 +17,9 @@
 #include "replication/http_client.hpp"
 #include "replication/load.hpp"
 #include "replication/redis_client.hpp"
+#ifdef CASTY_HAS_POSTGRES
+#include "replication/postgres_client.hpp"
+#endif
 
 namespace {
 
@@ -92,6 +97,14 @@ std::string execute(const std::string& store, const std::string& command) {
     bench::http_client client(address, plan);
     return run_load(client, plan);
   }
+#ifdef CASTY_HAS_POSTGRES
+  if (verb == "load" && store == "postgres") {
+    const bench::load_plan plan = bench::read_plan(words);
+    static bench::postgres_client client;
+    client.prepare(address, plan);
+    return run_load(client, plan);
+  }
+#endif
   if (std::string prefix; verb == "probe" && store == "etcd" && words >> prefix) {
     bench::etcd_client client(address, prefix);
     return probe(client, bench::key_name(prefix, 0));
@@ -104,7 +117,7 @@ std::string execute(const std::string& store, const std::string& command) {
 int main(int argument_count, char** arguments) {
   try {
     if (argument_count != 2) {
-      throw std::runtime_error("usage: bench_store_client redis|redis_on_disk|etcd|http");
+      throw std::runtime_error("usage: bench_store_client redis|redis_on_disk|etcd|postgres|http");
     }
     for (std::string command; std::getline(std::cin, command);) {
       std::cout << execute(arguments[1], command) << '\n' << std::flush;

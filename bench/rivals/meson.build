@@ -71,7 +71,7 @@ foreach rival, parts : rivals
     test(
       'rival ' + rival + ' ' + workers,
       program,
-      args: ['--tiny', '--repeat', '1', '--workers', workers],
+      args: ['--tiny', '--workers', workers],
       suite: 'bench',
       timeout: 120,
     )
@@ -99,7 +99,7 @@ if erlc.found() and erl.found()
         '-noshell',
         '-epmd_module', 'remote',
         '-pa', meson.current_build_dir(),
-        '-s', 'rivals', 'main', 'tiny', '1',
+        '-s', 'rivals', 'main', 'tiny', 'all',
       ],
       depends: beam,
       suite: 'bench',

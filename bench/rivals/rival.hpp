@@ -1,14 +1,13 @@
 /// @file
 /// Shared parts of the programs for other C++ actor libraries: their options and their output.
 ///
-/// The first line of the output is `# VERSION`. Each repetition prints a line `NAME VALUE UNIT`,
+/// The first line of the output is `# VERSION`. Each benchmark prints a line `NAME VALUE UNIT`,
 /// with the name of the corresponding benchmark of casty.
 #pragma once
 
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
@@ -95,11 +94,11 @@ class rows {
       } else if (option == "--workers") {
         workers_ = static_cast<unsigned>(std::atoi(value));
         ++each;
-      } else if (option == "--repeat") {
-        repeat_ = std::atoi(value);
+      } else if (option == "--only") {
+        only_ = value;
         ++each;
       } else {
-        std::fprintf(stderr, "usage: %s [--workers N] [--repeat N] [--tiny]\n", given[0]);
+        std::fprintf(stderr, "usage: %s [--workers N] [--only NAME] [--tiny]\n", given[0]);
         std::exit(2);
       }
     }
@@ -111,11 +110,11 @@ class rows {
     return tiny_ ? tiny : measured;
   }
 
-  /// Calls `run()` once as a warm-up, and then prints the results of the requested repetitions.
+  /// Calls `run()` once as a warm-up, and then prints the result of a second call.
   template <class Run>
   void take(const std::string& name, const char* unit, Run run) const {
-    (void)run();
-    for (int each = 0; each < repeat_; ++each) {
+    if (is_selected(name)) {
+      (void)run();
       print(name, run(), unit);
     }
   }
@@ -124,10 +123,10 @@ class rows {
   void take_whole(const std::string& name, Run run) const {
     take(name + "/workers:" + std::to_string(workers_), "ms", run);
   }
-  /// Runs each repetition in a process of its own, because memory is new only once.
+  /// Runs it in a process of its own, because memory is new only once.
   template <class Run>
   void take_cold(const std::string& name, Run run) const {
-    for (int each = 0; each < std::min(repeat_, 3); ++each) {
+    if (is_selected(name)) {
       int ends[2];
       require(::pipe(ends) == 0, "no pipe");
       const pid_t child = ::fork();
@@ -147,13 +146,16 @@ class rows {
   }
 
  private:
+  [[nodiscard]] bool is_selected(const std::string& name) const noexcept {
+    return only_.empty() || only_ == name;
+  }
   static void print(const std::string& name, double value, const char* unit) {
     std::printf("%s %.6g %s\n", name.c_str(), value, unit);
     std::fflush(stdout);
   }
 
   unsigned workers_ = 1;
-  int repeat_ = 5;
+  std::string only_;
   bool tiny_ = false;
 };
 

@@ -3,15 +3,16 @@
 import argparse
 import contextlib
 import dataclasses
+import functools
 import statistics
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from support import costs
+from support import costs, rounds
+from support.rounds import Values
 from support.servers import Servers, servers_in
 from support.stores import Casty, Load, Store
 
-Values = dict[str, dict[str, list[float]]]  # by store, and by the name of the figure
 # With fewer events, casty has not begun to index them in SQLite.
 WARM_UP = Load("many", keys=10_000, in_flight=64, count=40_000)
 COLUMNS = {  # the figure of a load: its heading and factor
@@ -66,10 +67,22 @@ class Series:
                                f"but {stored} are stored")
 
 
+def in_turns(row: str, stores: dict[str, Series], count: int,
+             measure: Callable[[Series], dict[str, float]] = Series.measure) -> Values:
+    """Runs the rounds of one load. The names of its figures begin with `row`."""
+    def turn(series: Series) -> dict[str, float]:
+        return {row + end: value for end, value in measure(series).items()}
+
+    values = rounds.take_turns(
+        {name: functools.partial(turn, series) for name, series in stores.items()}, count)
+    for series in stores.values():
+        series.check()
+    return values
+
+
 def alternate(options: argparse.Namespace, starts: dict[str, Callable[[Servers], Store]],
               loads: dict[str, Load]) -> Values:
-    values: Values = {name: {} for name in starts}
-    rounds = [Series.measure] * options.repeat + [Series.count_calls] * options.system_calls
+    values: Values = {}
     with contextlib.ExitStack() as running:
         stores = {}
         for name, start in starts.items():
@@ -81,14 +94,10 @@ def alternate(options: argparse.Namespace, starts: dict[str, Callable[[Servers],
         for row, load in loads.items():
             sized = dataclasses.replace(load, seconds=options.seconds,
                                         keys=min(load.keys, 100) if options.tiny else load.keys)
-            order = [(name, Series(*each, sized)) for name, each in stores.items()]
-            for measure in rounds:
-                for name, series in order:
-                    for end, value in measure(series).items():
-                        values[name].setdefault(row + end, []).append(value)
-                order.reverse()  # so that no store always follows the same one
-            for _, series in order:
-                series.check()
+            series = {name: Series(*each, sized) for name, each in stores.items()}
+            rounds.merge(values, in_turns(row, series, options.repeat))
+            if options.system_calls:
+                rounds.merge(values, in_turns(row, series, 1, Series.count_calls))
     return values
 
 
@@ -101,8 +110,7 @@ def cost_rows(values: Values, text_of: Callable[[float], str]) -> Iterator[list[
     for row in (name for name in values["casty"] if f"{name}/stolen" in values["casty"]):
         for store, figures in values.items():
             if row in figures:
-                pairs = zip(values["redis"].get(row, []), figures[row])
                 yield [row, store, cell([1e9 / each for each in figures[row]]),
-                       cell([redis / own for redis, own in pairs]),
+                       cell(rounds.ratios(values["redis"].get(row, []), figures[row])),
                        *(cell(figures.get(f"{row}/{name}", []), factor)
                          for name, (_, factor) in COLUMNS.items())]

@@ -1,15 +1,19 @@
 """Measures distributed data beside Redis and etcd. See bench/replication/README.md."""
 
 import argparse
+import contextlib
 import dataclasses
 import functools
+import re
 import time
-from collections.abc import Iterator
+from collections.abc import Callable
 from typing import Any
 
 from support.failures import Figure
-from support.increments import MEDIA, WAITAOF_SINCE, Step, run_steps, say
-from support.servers import Servers
+from support.increments import MEDIA, WAITAOF_SINCE, Rivals, Step, repeat_steps, results, rivals_of
+from support.increments import say
+from support.rounds import CONTROL, Turn, Values, merge, take_turns
+from support.servers import Servers, servers_in
 from support.stores import Casty, Etcd, Load, NodeOptions, Redis, Store
 
 SHARDS = 16  # the default
@@ -25,8 +29,13 @@ LOADS = {
     "put_one": Load("put", keys=1, in_flight=512),
     "publish": Load("topic", keys=1, in_flight=512),
 }
-OF_REDIS = ("increment_64", "increment_512", "put", "increment_1", "publish")
-OF_ETCD = ("put", "get", "free_lock", "busy_lock")
+OF_RIVALS = {
+    "redis": ("increment_64", "increment_512", "put", "increment_1", "publish"),
+    "etcd": ("put", "get", "free_lock", "busy_lock"),
+}
+NAMES = [*(f"data/{medium}/{load}" for medium in MEDIA for load in LOADS),
+         "data/sizes", "data/expiry"]  # for --filter
+Starts = dict[str, Callable[[Servers], Store]]
 
 
 class CastyData(Casty):
@@ -68,24 +77,59 @@ def time_of(store: Store, load: Load) -> float:
     return float(figures["elapsed"] / figures["acknowledged"])
 
 
-def rates(options: argparse.Namespace, start: Any, servers: Servers,
-          names: list[str]) -> dict[str, float]:
-    """Redis gets its best time of four lengths of its pipeline."""
-    store = start(servers)
+def turn_of(store: Store, name: str, load: Load) -> Turn:
+    """Warms the store up. Redis gets the best of four lengths of its pipeline."""
+    def time_with(pipeline: int) -> float:
+        trial = dataclasses.replace(load, pipeline=pipeline, seconds=load.seconds / 2)
+        return time_of(store, trial)
+
+    lengths = {max(load.in_flight // connections, 1) for connections in (1, 2, 4, 8)}
+    best = min(lengths if isinstance(store, Redis) else {1}, key=time_with)
+    return lambda: {name: time_of(store, dataclasses.replace(load, pipeline=best))}
+
+
+def starts_of(options: argparse.Namespace, rivals: Rivals, is_on_disk: bool) -> Starts:
+    partial, redis, etcd = functools.partial, rivals["redis"], rivals["etcd"]
+    node = NodeOptions(options.build, options.workers, is_on_disk, shards=SHARDS)
+    starts: Starts = dict.fromkeys(("casty", CONTROL), partial(CastyData, options=node))
+    if redis and is_on_disk and tuple(map(int, redis[1].split("."))) < WAITAOF_SINCE:
+        say(f"Redis {redis[1]}: not measured on disk, WAITAOF needs 7.2")
+    elif redis:
+        starts["redis"] = partial(Redis, program=redis[0], build=options.build,
+                                  is_on_disk=is_on_disk)
+    if etcd:
+        starts["etcd"] = partial(Etcd, program=etcd[0], build=options.build)
+    return starts
+
+
+def is_compared(store: str, medium: str, load: str) -> bool:
+    """etcd always writes to its disk, so only its reads are comparable with casty in memory."""
+    if store == "etcd" and not MEDIA[medium]:
+        return load == "get"
+    return load in OF_RIVALS.get(store, LOADS)
+
+
+def rates(options: argparse.Namespace, rivals: Rivals, medium: str) -> Values:
+    loads = [load for load in LOADS if re.search(options.filter or "", f"data/{medium}/{load}")]
     keys = 100 if options.tiny else KEYS
-    store.run(dataclasses.replace(LOADS["put"], keys=keys, count=keys))
-    if isinstance(store, CastyData) and store.stored(LOADS["put"]) != keys:
-        raise RuntimeError(f"the map does not have its {keys} entries")
-    found = {}
-    for name in names:
-        load = LOADS[name.rpartition("/")[2]]
-        load = dataclasses.replace(load, keys=min(load.keys, keys), seconds=options.seconds / 10)
-        lengths = {max(load.in_flight // connections, 1) for connections in (1, 2, 4, 8)}
-        trials = [dataclasses.replace(load, pipeline=length)
-                  for length in (lengths if isinstance(store, Redis) else [1])]
-        best = min(trials, key=functools.partial(time_of, store))
-        found[name] = time_of(store, dataclasses.replace(best, seconds=options.seconds))
-    return found
+    values: Values = {}
+    with contextlib.ExitStack() as running:
+        stores = {name: start(running.enter_context(servers_in(options.scratch)))
+                  for name, start in starts_of(options, rivals, MEDIA[medium]).items()
+                  if any(is_compared(name, medium, load) for load in loads)}
+        for store in stores.values():
+            store.run(dataclasses.replace(LOADS["put"], keys=keys, count=keys))
+            if isinstance(store, CastyData) and store.stored(LOADS["put"]) != keys:
+                raise RuntimeError(f"the map does not have its {keys} entries")
+        for load in loads:
+            row = f"data/{medium}/{load}"
+            say(row)
+            sized = dataclasses.replace(LOADS[load], keys=min(LOADS[load].keys, keys),
+                                        seconds=options.seconds)
+            turns = {name: turn_of(store, row, sized) for name, store in stores.items()
+                     if is_compared(name, medium, load)}
+            merge(values, take_turns(turns, options.repeat))
+    return values
 
 
 def sizes(options: argparse.Namespace, servers: Servers, _names: list[str]) -> dict[str, float]:
@@ -130,31 +174,16 @@ def expiry(options: argparse.Namespace, servers: Servers, _names: list[str]) -> 
     return found
 
 
-def steps(options: argparse.Namespace, redis: tuple[str, str] | None,
-          etcd: tuple[str, str] | None) -> Iterator[Step]:
-    partial = functools.partial
-    start: Any
-    for medium, is_on_disk in MEDIA.items():
-        node = NodeOptions(options.build, options.workers, is_on_disk, shards=SHARDS)
-        names = [f"data/{medium}/{load}" for load in LOADS]
-        yield Step("casty", names, partial(rates, options, partial(CastyData, options=node)))
-        if redis and is_on_disk and tuple(map(int, redis[1].split("."))) < WAITAOF_SINCE:
-            say(f"Redis {redis[1]}: not measured on disk, WAITAOF needs 7.2")
-        elif redis:
-            start = partial(Redis, program=redis[0], build=options.build, is_on_disk=is_on_disk)
-            names = [f"data/{medium}/{load}" for load in OF_REDIS]
-            yield Step("redis", names, partial(rates, options, start))
-    if etcd:
-        start = partial(Etcd, program=etcd[0], build=options.build)
-        yield Step("etcd", [f"data/sqlite/{load}" for load in OF_ETCD],
-                   partial(rates, options, start))
-    yield Step("casty", ["data/sizes"], partial(sizes, options))
-    yield Step("casty", ["data/expiry"], partial(expiry, options))
-
-
 def take(options: argparse.Namespace) -> tuple[list[Figure], dict[str, Any], list[str]]:
     """Returns casty's figures, {store: {name: values}} or None for the others, and the failures."""
-    figures, others, failed = run_steps(options, "data", steps)
-    if others["etcd"] and "data/sqlite/get" in others["etcd"]:  # its reads do not use the disk
-        others["etcd"]["data/memory/get"] = others["etcd"]["data/sqlite/get"]
-    return figures, others, failed
+    rivals = rivals_of(options)
+    values, failed = repeat_steps(options, [
+        Step("casty", ["data/sizes"], functools.partial(sizes, options)),
+        Step("casty", ["data/expiry"], functools.partial(expiry, options))])
+    for medium in MEDIA:
+        try:
+            merge(values, rates(options, rivals, medium))
+        except RuntimeError as problem:
+            say(f"bench/run: data: {medium}: {problem}")
+            failed.append(f"data/{medium}")
+    return *results("data", values, rivals), failed

@@ -16,7 +16,7 @@ import subprocess
 import sys
 import tempfile
 
-from support import names, rival_headers
+from support import names
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 UNITS = {"ns": 1, "us": 1e3, "ms": 1e6, "s": 1e9}
@@ -37,11 +37,10 @@ COUNTERS = {
     "slowest": "ms",
     "files": "",
 }
-RIVALS = ("caf", "sobjectizer", "erlang")
 RIVAL_NAMES = {"caf": "CAF", "sobjectizer": "SObjectizer", "erlang": "Erlang",
                "redis": "Redis", "etcd": "etcd", "postgres": "PostgreSQL",
-               "node_postgres": "Node.js on PostgreSQL", "restate": "Restate",
-               "restate_tuned": "tuned Restate"}
+               "node_postgres": "Node.js on PostgreSQL",
+               "restate_tuned": "tuned Restate", "control": "casty again"}
 
 
 class Failed(RuntimeError):
@@ -126,65 +125,12 @@ def of_casty(options, suites, aged=()):
     figures, failed = [], []
     for number, (suite, program) in enumerate(found, start=1):
         say(f"[{number}/{len(found)}] {program.name}{' --aged' if aged else ''}")
-        options.probe.sample()
         try:
             figures += of_program(suite, program, options, bool(aged))
         except Failed as problem:
             say(f"bench/run: {problem}")
             failed.append(program.name)
     return figures, failed
-
-
-def rival_command(rival, build, workers, options):
-    """The command that runs the program for another library; None if it is not built."""
-    folder = build / "bench" / "rivals"
-    if rival != "erlang":
-        program = folder / f"rival_{rival}"
-        if not program.is_file():
-            return None
-        tiny = ["--tiny"] if options.tiny else []
-        return [program, "--workers", workers, "--repeat", options.repeat, *tiny]
-    if shutil.which("erl") is None or not (folder / "rivals.beam").is_file():
-        return None
-    tiny = ["tiny"] if options.tiny else []
-    words = ["+S", f"{workers}:{workers}", "+P", 2_000_000, "-noshell", "-pa", folder]
-    words += ["-epmd_module", "remote", "-s", "rivals", "main"]
-    return ["erl", *words, *tiny, options.repeat]
-
-
-def lines_of(printed):
-    """{name: values} of lines `NAME VALUE UNIT`, with times in ns; also the version."""
-    values = {}
-    for line in printed.splitlines():
-        if line.startswith("# "):
-            values["version"] = line.removeprefix("# ")
-            continue
-        name, value, unit = line.split()
-        values.setdefault(name, []).append(float(value) * UNITS.get(unit, 1))
-    return values
-
-
-def of_rivals(options, headers=False):
-    """{library: {name: values}}, or None for a missing library; and the libraries that failed."""
-    found, failed = {}, []
-    for rival in RIVALS:
-        found[rival] = None
-        for workers in (1, 2):
-            command = rival_command(rival, options.build, workers, options)
-            if command is None:
-                say(f"{RIVAL_NAMES[rival]}: not measured, it is not installed")
-                break
-            say(f"{RIVAL_NAMES[rival]}, workers: {workers}")
-            options.probe.sample()
-            try:
-                found[rival] = (found[rival] or {}) | lines_of(run(command))
-            except Failed as problem:
-                say(f"bench/run: {problem}")
-                failed.append(rival)
-        if headers and found[rival] is not None and rival in rival_headers.PROGRAMS:
-            say(f"{RIVAL_NAMES[rival]}, its headers")
-            found[rival] |= rival_headers.take(options.build, rival, 1 if options.tiny else 3)
-    return found, failed
 
 
 def machine():

@@ -138,9 +138,7 @@ def scaling() -> Iterator[Goal]:
     programs = sorted(each.stem for each in pathlib.Path(__file__).parents[1].glob("savina/*.cpp"))
     for name in groups + programs:
         limit = 1 / 1.6 if name in groups or name in COMPUTING else NO_SLOWER
-        # bench/README.md explains why `counting` has no goal.
-        yield Goal(SCALING, name, f"{name}/workers:2", None if name == "counting" else limit,
-                   over=f"{name}/workers:1", unit="x")
+        yield Goal(SCALING, name, f"{name}/workers:2", limit, over=f"{name}/workers:1", unit="x")
 
 
 def two_processes() -> Iterator[Goal]:
@@ -284,8 +282,7 @@ def ledger() -> Iterator[Goal]:
 
 
 def service() -> Iterator[Goal]:
-    # The rate has no goal: `service_counts` and the counts below limit the work of a command.
-    yield Goal(SERVICE, "three copies, 64 in flight", "service/job", **RATE)
+    yield Goal(SERVICE, "three copies, 64 in flight", "service/job", rates={"postgres": 3}, **RATE)
     for share in ("p50", "p99"):
         yield Goal(SERVICE, f"the same: {share}", f"service/job/{share}", **MILLISECONDS)
     for share in ("p50", "p99"):
@@ -293,7 +290,7 @@ def service() -> Iterator[Goal]:
     yield Goal(SERVICE, "one PostgreSQL server, 64 in flight", "service/journal",
                rates={"postgres": 1.2}, **RATE)
     yield Goal(SERVICE, "one PostgreSQL server, 1 in flight", "service/journal_single",
-               rates={"postgres": 0.3}, **RATE)
+               rates={"postgres": 0.6}, **RATE)
     costs: list[tuple[str, str, Fields]] = [
         ("processor time of a command", "job/processor_ns", MICROSECONDS),
         ("TCP segments of a command", "job/segments", {"at_most": 0.75, "unit": ""}),
@@ -308,7 +305,7 @@ def service() -> Iterator[Goal]:
         ("second start: bytes read", "second_start/read", {"at_most": 20, **KILOBYTES}),
         ("memory of a running entity", "memory", {"at_most": 1.5, **KILOBYTES}),
         ("rate of a million entities, over 10,000", "million", {"at_least": 0.9, "unit": "x"}),
-        ("the same, if 300,000 may run", "crowded", {"unit": "x"}),
+        ("the same, if 300,000 may run", "crowded", {"at_least": 0.5, "unit": "x"}),
         ("5 nodes: processor time of a command", "small/processor_ns", MICROSECONDS),
         ("5 nodes: TCP segments of a command", "small/segments", {"unit": ""}),
         ("15 nodes: processor time of a command", "large/processor_ns", MICROSECONDS),
@@ -492,6 +489,8 @@ def beside_rivals() -> Iterator[Goal]:
         for workers in (1, 2):
             yield Goal(BESIDE, f"{what}, {workers} w", f"{bench}/workers:{workers}", scale=1e-6,
                        unit="ms")
+    yield Goal(BESIDE, "one sender: time on two workers, over one", "counting/two_workers",
+               NO_SLOWER, unit="x")
 
 
 def all_goals() -> list[Goal]:

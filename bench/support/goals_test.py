@@ -18,8 +18,8 @@ sys.dont_write_bytecode = True
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "bench"))
 
-from support import aged, aged_cluster, callgrind, counts, failures, figures, goals, increments
-from support import ledger, names, plot, servers, stores, verdicts, web
+from support import actors, aged, aged_cluster, callgrind, counts, failures, figures, goals
+from support import increments, ledger, names, plot, published, servers, stores, verdicts, web
 
 RATES = {"caf": 10, "erlang": 3}
 
@@ -94,9 +94,10 @@ class Verdicts(unittest.TestCase):
 
     def test_a_rate_is_shown_per_second_and_compared_by_its_time(self):
         goal = verdicts.Goal(goals.REPLICATED, "", "a", rates={"redis": 2}, is_rate=True)
-        [row] = verdicts.judged([goal], {"a": [1e3, 2e3, 4e3]}, {"redis": {"a": [2e3]}}, min)
+        [row] = verdicts.judged([goal], {"a": [1e3, 2e3, 4e3]}, {"redis": {"a": [2e3, 4e3, 8e3]}},
+                                min)
         self.assertEqual((row["value"], row["least"], row["greatest"]), (1e6, 25e4, 1e6))
-        self.assertEqual(row["rivals"], {"redis": (5e5, 2)})
+        self.assertEqual(row["rivals"], {"redis": (5e5, (2, 2, 2))})
         self.assertEqual(row["verdict"], "met")
 
     def test_each_replicated_figure_has_a_goal(self):
@@ -123,10 +124,10 @@ class Goals(unittest.TestCase):
         self.assertEqual([judge(goal, measured)["verdict"] for goal in goals.instructions()],
                          ["met", "missed", "not measured"])
 
-    def test_only_counting_may_take_a_fifth_longer_on_two_workers(self):
+    def test_no_program_may_take_over_a_fifth_longer_on_two_workers(self):
         for goal in goals.scaling():
             self.assertEqual(judge(goal, {goal.bench: [121], goal.over: [100]})["verdict"],
-                             "" if goal.what == "counting" else "missed")
+                             "missed")
         goal = goal_of(goals.scaling, "big/workers:2")
         self.assertEqual(judge(goal, {goal.bench: [120], goal.over: [100]})["verdict"], "met")
 
@@ -184,19 +185,19 @@ class FakeStore(stores.Store):
 
 class Web(unittest.TestCase):
     def test_each_figure_has_a_row(self):
-        measured = web.figures_of(FakeStore(), 1, 10)
+        measured = web.Deposits(FakeStore(), 1, 10).measure()
         self.assertEqual(list(measured), [goal.bench for goal in goals.web()])
         self.assertEqual(list(measured.values()), [2, 3, 4, 3, 5])
 
     def test_the_warm_up_continues_until_the_store_has_its_deposits(self):
         store = FakeStore()
-        web.figures_of(store, 1, 10)
+        web.Deposits(store, 1, 10).measure()
         self.assertEqual(len(set(store.keys)), 30 * 10 + 2 * 50)
 
     def test_a_retry_that_counts_twice_and_a_lost_deposit_fail_the_run(self):
         for store in (FakeStore(counts_retries=True), FakeStore(lost=1)):
             with self.assertRaisesRegex(RuntimeError, "sum of the balances"):
-                web.figures_of(store, 1, 10)
+                web.Deposits(store, 1, 10).check()
 
     def test_restate_is_measured_only_with_its_packages_a_recent_node_and_no_network(self):
         with tempfile.TemporaryDirectory() as name, contextlib.redirect_stderr(io.StringIO()):
@@ -217,7 +218,7 @@ class Web(unittest.TestCase):
             install("node_modules/@restatedev/restate-server-linux-x64/bin/restate-server", "1.8.1")
             self.assertEqual(rivals(), {})
             (folder / "node_modules/@restatedev/restate-sdk").mkdir()
-            self.assertEqual(rivals(), {"restate": "1.8.1", "restate_tuned": "1.8.1"})
+            self.assertEqual(rivals(), {"restate_tuned": "1.8.1"})
             self.assertEqual(rivals(no_rivals=True), {})
             self.assertEqual(rivals(is_isolated=False), {})
             install("node", "v20.1.0")
@@ -235,8 +236,8 @@ class Counts(unittest.TestCase):
 
 class Lines(unittest.TestCase):
     def test_times_are_in_nanoseconds_and_bytes_as_they_are(self):
-        read = figures.lines_of("# 1.1.0\na 2 ms\na 4 ms\nb/bytes 120 B\n")
-        self.assertEqual(read, {"version": "1.1.0", "a": [2e6, 4e6], "b/bytes": [120]})
+        read = actors.read_lines("# 1.1.0\na 2 ms\nb/bytes 120 B\n")
+        self.assertEqual(read, ("1.1.0", {"a": 2e6, "b/bytes": 120}))
 
     def test_a_name_says_nothing_of_how_it_was_timed(self):
         self.assertEqual(figures.name_of("cold/state:16/iterations:1/manual_time"), "cold/state:16")
@@ -296,6 +297,15 @@ class Plot(unittest.TestCase):
             drawn = chart.read()
         self.assertIn("The job", drawn)
         self.assertEqual(drawn, (ROOT / "docs/performance.svg").read_text())
+
+    def test_the_manual_has_the_rows_of_the_stored_run(self):
+        stored = json.loads((ROOT / "bench/published.json").read_text())
+        tables = dict(published.tables(published.Results.of(stored)))
+        self.assertEqual(list(tables), list(published.PARTS))
+        manual = (ROOT / "docs/performance.md").read_text()
+        for _head, *rows in tables.values():
+            for row in rows:
+                self.assertIn(" | ".join(filter(None, row[:2])), manual)
 
     def test_bars_are_as_long_as_the_figures(self):
         bars = [("casty", 10, "10 ns"), ("CAF", 100, "100 ns")]

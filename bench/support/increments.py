@@ -12,9 +12,10 @@ import sys
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from support.alternation import Values, alternate
+from support.alternation import alternate
 from support.failures import Figure
 from support.postgres import postgres_programs, postgres_server
+from support.rounds import CONTROL, Values, merge
 from support.servers import Servers, servers_in
 from support.stores import Casty, Etcd, Load, NodeOptions, Redis, Store
 
@@ -77,7 +78,8 @@ def rates(options: argparse.Namespace, rivals: Rivals, medium: str) -> Values:
         node = NodeOptions(options.build, options.workers, is_on_disk,
                            conninfo=server.uri if server else "")
         starts: dict[str, Callable[[Servers], Store]] = {"casty": partial(Casty, options=node)}
-        if medium in MEDIA:
+        if medium in MEDIA:  # two clusters cannot share a type in PostgreSQL
+            starts[CONTROL] = starts["casty"]
             for folder in options.libraries:
                 other = dataclasses.replace(node, libraries=folder.resolve())
                 starts[f"casty in {folder}"] = partial(Casty, options=other)
@@ -116,25 +118,16 @@ def failovers(options: argparse.Namespace, etcd: tuple[str, str] | None) -> Iter
 
 
 def take(options: argparse.Namespace) -> tuple[list[Figure], dict[str, Any], list[str], Values]:
-    """Returns the same as `run_steps`, and the values of all stores."""
+    """Returns the two parts of `results`, the failures, and the values of all stores."""
     rivals = rivals_of(options)
     values, failed = repeat_steps(options, list(failovers(options, rivals["etcd"])))
     for medium in [*MEDIA, *(["postgres"] if postgres_programs(options.build) else [])]:
         try:
-            for store, measured in rates(options, rivals, medium).items():
-                values.setdefault(store, {}).update(measured)
+            merge(values, rates(options, rivals, medium))
         except RuntimeError as problem:
             say(f"bench/run: {medium}: {problem}")
             failed.append(medium)
     return *results("replication", values, rivals), failed, values
-
-
-def run_steps(options: argparse.Namespace, suite: str, plan: Callable[..., Iterator[Step]]
-              ) -> tuple[list[Figure], dict[str, Any], list[str]]:
-    """Returns casty's figures, {store: {name: values}} or None for the others, and the failures."""
-    rivals = rivals_of(options)
-    values, failed = repeat_steps(options, list(plan(options, rivals["redis"], rivals["etcd"])))
-    return *results(suite, values, rivals), failed
 
 
 def rivals_of(options: argparse.Namespace) -> Rivals:
@@ -143,7 +136,7 @@ def rivals_of(options: argparse.Namespace) -> Rivals:
 
 
 def repeat_steps(options: argparse.Namespace, planned: list[Step]) -> tuple[Values, list[str]]:
-    values: Values = {"casty": {}, "redis": {}, "etcd": {}}
+    values: Values = {"casty": {}, CONTROL: {}, "redis": {}, "etcd": {}}
     failed = []
     for repetition in range(1, options.repeat + 1):
         for step in planned:
@@ -162,9 +155,10 @@ def repeat_steps(options: argparse.Namespace, planned: list[Step]) -> tuple[Valu
 
 
 def results(suite: str, values: Values, rivals: Rivals) -> tuple[list[Figure], dict[str, Any]]:
+    """Returns casty's figures, and {store: {name: values}} or None for each other store."""
     figures = [Figure(suite=suite, name=name, values=measured,
                       unit=next((UNITS[each] for each in UNITS if re.search(each, name)), "ns"))
                for name, measured in values["casty"].items()]
     others = {store: dict[str, Any](values[store], version=found[1]) if found else None
               for store, found in rivals.items()}
-    return figures, others
+    return figures, {**others, CONTROL: values[CONTROL]}

@@ -6,8 +6,8 @@ import re
 import shutil
 from collections.abc import Iterator
 
-from support import aged, counts, data, failures, increments, ledger, limits, names, overload
-from support import service, web
+from support import actors, aged, counts, data, failures, increments, ledger, limits, names
+from support import overload, service, web
 
 
 @dataclasses.dataclass(frozen=True)
@@ -36,15 +36,6 @@ OF_SCENARIOS = {  # by the name of their test
 }
 
 
-def runs_rivals(options: argparse.Namespace) -> bool:
-    """Whether other actor libraries are measured. Their programs cannot select benchmarks, so
-    micro and savina run them only on request, or for a file that contains their figures."""
-    if options.no_rivals or not {"goals", "micro", "savina"} & set(options.suites):
-        return False
-    is_requested = bool(options.rivals or options.json or options.svg)
-    return "goals" in options.suites or (is_requested and not options.filter)
-
-
 def program(name: str) -> Need:
     return dataclasses.replace(BENCHMARKS, targets=(f"bench/bench_{name}",))
 
@@ -60,7 +51,7 @@ def of_servers(suite: str, options: argparse.Namespace) -> Iterator[Need]:
     if suite == "service":
         node, rows = "service_node", [part.__name__ for part in service.PARTS]
         uses_postgres = selects("journal") or (selects("job") and not options.no_rivals)
-        uses_client = selects("job") and has_rival(options.redis)
+        uses_client = uses_postgres or (selects("job") and has_rival(options.redis))
     elif suite == "replication":
         node, rows = "counter_node", ["postgres/many"]
         rows += [f"{medium}/{load}" for medium in increments.MEDIA
@@ -68,8 +59,7 @@ def of_servers(suite: str, options: argparse.Namespace) -> Iterator[Need]:
         uses_postgres = selects("postgres/many")
         uses_client = has_rival(options.redis, options.etcd)
     else:
-        node = "data_node"
-        rows = [name for step in data.steps(options, None, None) for name in step.names]
+        node, rows = "data_node", data.NAMES
         uses_postgres, uses_client = False, has_rival(options.redis, options.etcd)
     if selects(*rows):
         yield program(node)
@@ -84,9 +74,16 @@ def of_suite(suite: str, options: argparse.Namespace) -> Iterator[Need]:
         yield from of_suite("micro", options)
         yield from of_suite("savina", options)
         yield from of_suite("goal_counts", options)
+        yield from of_suite("actors", options)
+    elif suite == "actors":
+        for name in actors.selected(options.filter):
+            yield program(actors.program_of(name))
+            yield Need() if options.no_rivals else RIVALS
     elif suite == "counts":
         if limits.selected(options.filter):
             yield from (program("main_paths"), Need(packages=("valgrind",)))
+        if limits.CODE in limits.selected(options.filter):
+            yield program(limits.CODE_PROGRAM)
     elif suite == "goal_counts":
         for part in (counts.PARTS[name] for name in counts.selected(options)):
             yield program(part.program)
@@ -120,10 +117,9 @@ def of_suite(suite: str, options: argparse.Namespace) -> Iterator[Need]:
 def of_run(options: argparse.Namespace) -> Need:
     """The union of the needs of all selected benchmarks."""
     needs = [need for suite in options.suites for need in of_suite(suite, options)]
-    if runs_rivals(options):
-        needs.append(RIVALS)
-        if options.rivals:  # Meson finds CAF and SObjectizer through their files for CMake
-            needs.append(Need(packages=("cmake",), options=(f"-Drivals={options.rivals}",)))
+    if options.rivals and RIVALS in needs:
+        # Meson finds CAF and SObjectizer through their files for CMake.
+        needs.append(Need(packages=("cmake",), options=(f"-Drivals={options.rivals}",)))
     columns = zip(*map(dataclasses.astuple, needs))
     return Need(*(tuple(sorted(set().union(*column))) for column in columns))
 

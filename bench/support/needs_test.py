@@ -46,11 +46,10 @@ class Selection(unittest.TestCase):
             ("goals --filter ^ask/manual_time", "ask_from_thread", NONE),
             ("micro --filter postgres_failover", "persist_postgres", POSTGRES),
             ("cluster --filter=-attack", "member_changes", NONE),
-            ("service", "service_node", POSTGRES),
             ("service --filter job", "service_node", NONE),
             ("replication", "counter_node", POSTGRES),
             ("replication --filter sqlite", "counter_node", NONE),
-            ("counts", "main_paths", {"valgrind"}),
+            ("counts --filter job", "main_paths", {"valgrind"}),
             ("data", "data_node", NONE),
             ("catch_up", "counter_node", NONE),
             ("overload", "overload_node", NONE),
@@ -60,6 +59,11 @@ class Selection(unittest.TestCase):
                 arguments += " --no-rivals"
                 self.assertEqual(needed("target", arguments), {f"bench/bench_{program}"})
                 self.assertEqual(needed("package", arguments), {"libbenchmark-dev"} | packages)
+
+    def test_the_journal_of_the_service_is_compared_with_plain_sql(self) -> None:
+        self.assertEqual(needed("target", "service --no-rivals"),
+                         {"bench/bench_service_node", "bench/bench_store_client"})
+        self.assertEqual(needed("package", "service --no-rivals"), {"libbenchmark-dev"} | POSTGRES)
 
     def test_http_needs_postgres_only_with_its_driver_for_node(self) -> None:
         self.assertEqual(needed("target", "http"),
@@ -81,10 +85,14 @@ class Selection(unittest.TestCase):
         self.assertFalse(POSTGRES & needed("package", "failures --filter three|silent_cut"))
         self.assertLess(POSTGRES, needed("package", "failures --filter partition"))
 
-    def test_savina_needs_no_server_and_builds_rivals_only_on_request(self) -> None:
-        self.assertEqual(needed("package", "savina"), {"libbenchmark-dev"})
+    def test_actors_need_no_server_and_only_their_own_suite_builds_rivals(self) -> None:
+        self.assertEqual(needed("package", "savina actors"), {"libbenchmark-dev"})
         self.assertFalse(needed("rival", "savina"))
-        self.assertTrue(needed("rival", "savina --rivals /opt"))
+        self.assertTrue(needed("rival", "actors"))
+
+    def test_a_published_part_builds_only_its_programs(self) -> None:
+        self.assertEqual(needed("target", "published --filter crowded"),
+                         {"bench/bench_service_node"})
 
     def test_local_benchmarks_compile_only_the_libraries_that_they_use(self) -> None:
         for arguments, unused in (("savina", "persistence"), ("micro --filter ^ring", "remote")):

@@ -7,25 +7,15 @@ import shutil
 import subprocess
 import tempfile
 from collections.abc import Iterator
-from typing import Any, NamedTuple
+from typing import Any
 
-from support.servers import HOST, free_addresses, port_of
-from support.stores import UNLIMITED, Load, Store
+from support.servers import HOST, Servers, free_addresses, port_of
+from support.stores import Load, Store
 
 TABLES = """CREATE TABLE accounts(id int PRIMARY KEY, balance bigint);
 CREATE TABLE deposits(id int, sequence bigint, request bigint UNIQUE, note text,
                       PRIMARY KEY(id, sequence));
-INSERT INTO accounts SELECT generate_series(1, {keys}), 0; ANALYZE"""
-# The unique request makes a repeated deposit count once.
-DEPOSIT = """\\set id random(1, {load.keys})
-\\set request random(1, 4000000000000000000)
-WITH account AS (UPDATE accounts SET balance = balance + 1 WHERE id = :id RETURNING id, balance)
-INSERT INTO deposits SELECT id, balance, :request, repeat('x', {load.padding}) FROM account
-RETURNING sequence;
-"""
-# Each run of pgbench opens new connections, while those of casty stay open. Their server processes
-# first fill their caches and map the shared buffers, so the start of a run does not count.
-WARM_UP_SECONDS = 2
+INSERT INTO accounts SELECT generate_series(0, {keys} - 1), 0; ANALYZE"""
 
 
 def postgres_programs(build: pathlib.Path) -> pathlib.Path | None:
@@ -96,47 +86,17 @@ def postgres_server(build: pathlib.Path, scratch: pathlib.Path,
             server.stop()
 
 
-class Reply(NamedTuple):
-    """A line of pgbench's log, in nanoseconds."""
-
-    latency: int
-    arrival: int
-
-    @staticmethod
-    def of(line: str) -> "Reply":
-        _client, _number, latency_us, _script, seconds, microseconds = line.split()[:6]
-        return Reply(int(latency_us) * 1000, int(seconds) * 10**9 + int(microseconds) * 1000)
-
-
 class PlainSql(Store):
-    """A deposit is one prepared statement of pgbench, with a connection for each one in flight."""
+    """The tables for the deposits of bench/replication/postgres_client.hpp, and that client."""
 
-    def __init__(self, server: Server, keys: int) -> None:
+    def __init__(self, servers: Servers, build: pathlib.Path, server: Server, keys: int) -> None:
         self.server = server
         server.query(TABLES.format(keys=keys))
+        self.client = servers.start("client", build.resolve() / "bench/bench_store_client",
+                                    "postgres")
 
-    def send(self, *plan: Any) -> dict[str, Any]:
-        load, folder = Load(*plan), self.server.folder
-        (folder / "deposit.sql").write_text(DEPOSIT.format(load=load))
-        # pgbench takes only whole seconds.
-        is_timed = load.count == UNLIMITED and load.seconds >= 1
-        seconds = round(load.seconds)
-        length = ("-T", WARM_UP_SECONDS + seconds) if is_timed else ("-t", 20)
-        self.server.run(
-            "pgbench", "-n", "-M", "prepared", "-f", "deposit.sql", "-c", load.in_flight, *length,
-            *(("-R", load.rate) if load.rate else ()), "-l", self.server.uri)
-        [log] = folder.glob("pgbench_log*")
-        replies = [Reply.of(line) for line in log.read_text().splitlines()]
-        log.unlink()
-        start = min(each.arrival - each.latency for each in replies)
-        end = max(each.arrival for each in replies)
-        if is_timed:
-            start = max(start, end - seconds * 10**9)
-        times = sorted(each.latency for each in replies if each.arrival >= start)
-        # The check of the sum needs all deposits, so they get the rate of the measured ones.
-        return {"acknowledged": len(replies), "failed": 0,
-                "elapsed": (end - start) * len(replies) / len(times),
-                "p50": times[(len(times) - 1) // 2], "p99": times[(len(times) - 1) * 99 // 100]}
+    def send(self, *plan: object) -> dict[str, Any]:
+        return self.client.ask("load", self.server.uri, *plan)
 
     def stored(self, load: Load) -> int:
         return int(self.server.query("SELECT sum(balance) FROM accounts"))

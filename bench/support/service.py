@@ -1,7 +1,6 @@
 """Measures "the job": a hosted type with its defaults. See bench/replication/README.md."""
 
 import argparse
-import collections
 import contextlib
 import dataclasses
 import pathlib
@@ -12,10 +11,11 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from support import costs
-from support.alternation import Series, Values
+from support.alternation import Series, in_turns
 from support.failures import Figure
 from support.increments import WAITAOF_SINCE, installed, say
-from support.postgres import PlainSql, postgres_programs, postgres_server
+from support.postgres import PlainSql, Server, postgres_programs, postgres_server
+from support.rounds import CONTROL, Turn, Values, merge, ratios, take_turns
 from support.servers import Servers, free_addresses, port_of, servers_in
 from support.stores import Load, Redis, Store
 
@@ -117,26 +117,15 @@ class Session(contextlib.ExitStack):
         store.fill(self.job.keys, 4 * self.job.keys)
         return store
 
+    def plain_sql(self, server: Server) -> PlainSql:
+        return PlainSql(self.servers(), self.options.build, server, self.job.keys)
+
     def series(self, store: Store, **changes: Any) -> Series:
         servers = store.servers if isinstance(store, Service | Redis) else Servers(pathlib.Path())
         return Series(store, servers, dataclasses.replace(self.job, **changes))
 
     def alternate(self, row: str, stores: dict[str, Series]) -> Values:
-        values: Values = {name: collections.defaultdict(list) for name in stores}
-        order = list(stores.items())
-        for _ in range(self.options.repeat):
-            for name, series in order:
-                for end, value in series.measure().items():
-                    values[name][f"service/{row}{end}"].append(value)
-            order.reverse()
-        for series in stores.values():
-            series.check()
-        return values
-
-
-def ratios(above: list[float], below: list[float]) -> list[float]:
-    """Of the loads that followed each other."""
-    return [first / second for first, second in zip(above, below)]
+        return in_turns(f"service/{row}", stores, self.options.repeat)
 
 
 def rivals(session: Session) -> Iterator[tuple[str, Store]]:
@@ -145,14 +134,15 @@ def rivals(session: Session) -> Iterator[tuple[str, Store]]:
         return
     if postgres_programs(options.build):
         server = session.enter_context(postgres_server(options.build, options.scratch, standbys=2))
-        yield "postgres", PlainSql(server, session.job.keys)
+        yield "postgres", session.plain_sql(server)
     redis = installed(options.redis)
     if redis and tuple(map(int, redis[1].split("."))) >= WAITAOF_SINCE:
         yield "redis", Redis(session.servers(), redis[0], options.build, is_on_disk=True)
 
 
 def job(session: Session) -> Values:
-    stores: dict[str, Store] = {"casty": session.service(), **dict(rivals(session))}
+    stores: dict[str, Store] = {"casty": session.service(), CONTROL: session.service(),
+                                **dict(rivals(session))}
     for folder in session.options.libraries:
         stores[f"casty in {folder}"] = session.service(libraries=folder.resolve())
     pipeline = JOB.in_flight // REDIS_CONNECTIONS
@@ -166,8 +156,7 @@ def job(session: Session) -> Values:
                                  100)) if name == "postgres" else rate
              for name, each in values.items()}
     paced = {name: session.series(store, rate=rates[name]) for name, store in stores.items()}
-    for name, measured in session.alternate("paced", paced).items():
-        values[name].update(measured)
+    merge(values, session.alternate("paced", paced))
     own["service/workers"] = ratios(values["casty, one worker"]["service/job"], own["service/job"])
     own["service/tail"] = ratios(own["service/paced/p99"], own["service/paced/p50"])
     return values
@@ -176,17 +165,21 @@ def job(session: Session) -> Values:
 def journal(session: Session) -> Values:
     if not postgres_programs(session.options.build):
         return {}
-    server = session.enter_context(postgres_server(session.options.build, session.options.scratch))
-    stores = {"casty": session.service(storage=server.uri),
-              "postgres": PlainSql(server, session.job.keys)}
-    values: Values = {name: {} for name in stores}
+
+    def server() -> Server:
+        return session.enter_context(
+            postgres_server(session.options.build, session.options.scratch))
+
+    stores = {"casty": session.service(storage=server().uri),
+              CONTROL: session.service(storage=server().uri),
+              "postgres": session.plain_sql(server())}
+    values: Values = {}
     for row, in_flight in (("journal", JOB.in_flight), ("journal_single", 1)):
         # Fewer keys keep the warm-up of one in flight short.
         keys = session.job.keys if in_flight > 1 else session.job.keys // 10
         series = {name: session.series(store, in_flight=in_flight, keys=keys)
                   for name, store in stores.items()}
-        for name, measured in session.alternate(row, series).items():
-            values[name].update(measured)
+        merge(values, session.alternate(row, series))
     return values
 
 
@@ -234,23 +227,32 @@ def memory(session: Session) -> Values:
     return {"casty": {"service/memory": [grown / added]}}
 
 
-def rates_with_million(session: Session, running: int) -> list[float]:
-    """The small service starts last, because its entities would passivate meanwhile."""
+def with_million(session: Session, name: str, running: int) -> Values:
+    """The small services start last, because their entities would passivate meanwhile."""
     keys, large = session.sized(1_000_000), session.service(running=running)
     large.fill(keys, keys)
-    small, shares = session.series(session.service()), []
-    for _ in range(session.options.repeat):
-        figures = large.run(dataclasses.replace(session.job, keys=keys))
-        shares.append(small.measure()[""] * figures["acknowledged"] / figures["elapsed"])
-    return shares
+    row = f"service/{name}/small"
+
+    def turn(store: Service, load: Load) -> Turn:
+        def time_of_command() -> dict[str, float]:
+            figures = store.run(load)
+            return {row: figures["elapsed"] / figures["acknowledged"]}
+        return time_of_command
+
+    values = take_turns({"casty": turn(session.service(), session.job),
+                         CONTROL: turn(session.service(), session.job),
+                         "large": turn(large, dataclasses.replace(session.job, keys=keys))},
+                        session.options.repeat)
+    values["casty"][f"service/{name}"] = ratios(values["casty"][row], values.pop("large")[row])
+    return values
 
 
 def million(session: Session) -> Values:
-    return {"casty": {"service/million": rates_with_million(session, 1_000_000)}}
+    return with_million(session, "million", running=1_000_000)
 
 
 def crowded(session: Session) -> Values:
-    return {"casty": {"service/crowded": rates_with_million(session, 0)}}
+    return with_million(session, "crowded", running=0)
 
 
 def growth(session: Session) -> Values:
@@ -276,15 +278,13 @@ UNITS = {"/(read|memory|disk_bytes)$": "B",
 
 def take(options: argparse.Namespace) -> tuple[list[Figure], dict[str, Any], list[str], Values]:
     """Returns casty's figures, those of the rivals, the failures, and the values of all stores."""
-    values: Values = {"casty": {}, "redis": {}, "postgres": {}}
+    values: Values = {"casty": {}, CONTROL: {}, "redis": {}, "postgres": {}}
     failed = []
     for part in (each for each in PARTS if re.search(options.filter or "", each.__name__)):
         say(f"service: {part.__name__}")
-        options.probe.sample()
         try:
             with Session(options) as session:
-                for store, measured in part(session).items():
-                    values.setdefault(store, {}).update(measured)
+                merge(values, part(session))
         except RuntimeError as problem:
             say(f"bench/run: service: {part.__name__}: {problem}")
             failed.append(f"service/{part.__name__}")
@@ -295,4 +295,4 @@ def take(options: argparse.Namespace) -> tuple[list[Figure], dict[str, Any], lis
     found = {"redis": options.redis, "postgres": f"{programs}/postgres"}
     others = {name: dict[str, Any](values[name], version=(installed(program) or ("", ""))[1])
               if values[name] else None for name, program in found.items()}
-    return figures, others, failed, values
+    return figures, {**others, CONTROL: values[CONTROL]}, failed, values

@@ -5,9 +5,11 @@ import statistics
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
+from support.rounds import Quartiles, ratios
+
 Figures = dict[str, list[float]]  # the repetitions, by the name of the figure
 Rivals = dict[str, dict[str, Any] | None]  # their figures and version; None if not installed
-Beside = dict[str, tuple[float, float]]  # by rival: its figure, and its ratio to casty's figure
+Beside = dict[str, tuple[float, Quartiles]]  # by rival: its figure, and its ratios to casty's
 Pick = Callable[[list[float]], float]  # chooses among repetitions
 Row = dict[str, Any]
 
@@ -53,15 +55,15 @@ def beside(goal: Goal, figures: Figures, rivals: Rivals, pick: Pick) -> Beside:
     found = {}
     for rival, measured in rivals.items():
         theirs = (measured or {}).get(goal.bench)
-        if own and theirs and pick(own) > 0 and not goal.minus and not goal.over:
-            found[rival] = (in_unit(goal, pick(theirs)), pick(theirs) / pick(own))
+        if own and theirs and min(own) > 0 and not goal.minus and not goal.over:
+            found[rival] = (in_unit(goal, pick(theirs)), Quartiles.of(ratios(theirs, own)))
     return found
 
 
 def checks(goal: Goal, row: Row) -> Iterator[bool | None]:
     """Whether each condition of the goal holds. None if its rival or its baseline is missing."""
     for rival, rate in goal.rates.items():
-        yield row["rivals"][rival][1] >= rate if rival in row["rivals"] else None
+        yield row["rivals"][rival][1].median >= rate if rival in row["rivals"] else None
     limited = row["ratio"] if goal.baseline else row["value"]
     if goal.at_most is not None:
         yield None if limited is None else limited <= goal.at_most

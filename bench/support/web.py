@@ -3,21 +3,21 @@
 import argparse
 import contextlib
 import dataclasses
-import functools
 import re
 from collections.abc import Iterator
 from typing import Any
 
 from support import isolation
 from support.failures import Figure
-from support.increments import Step, installed, repeat_steps, say
+from support.increments import installed, say
 from support.postgres import postgres_programs, postgres_server
-from support.servers import Servers
+from support.rounds import CONTROL, Values, take_turns
+from support.servers import servers_in
 from support.service import JOB
 from support.web_stores import Gateways, NodeJs, NodeOnPostgres, Restate, WebStore
 
 NAMES = ["http/job", "http/job/p50", "http/job/p99", "http/single/p50", "http/memory"]
-RIVALS = ("node_postgres", "restate_tuned", "restate")
+RIVALS = ("node_postgres", "restate_tuned")
 RETRIED_DEPOSITS = 100  # enough to reach each partition of Restate
 WARM_UP_FACTOR = 3  # of --seconds
 RESTATE_SDK = "@restatedev/restate-sdk"
@@ -71,70 +71,85 @@ def installed_rivals(options: argparse.Namespace) -> Installed:
             "unshare and ip, and root or user namespaces")
     elif restate := installed(str(servers[0])):
         found.restate = restate[0]
-        found.versions |= dict.fromkeys(("restate", "restate_tuned"), restate[1])
+        found.versions["restate_tuned"] = restate[1]
     return found
 
 
-@contextlib.contextmanager
-def started(system: str, options: argparse.Namespace, found: Installed,
-            servers: Servers) -> Iterator[WebStore]:
-    if system == "casty":
-        yield Gateways(servers, options.build)
-        return
-    assert found.node
-    if system == "node_postgres":
-        with postgres_server(options.build, options.scratch, standbys=2) as database:
-            yield NodeOnPostgres(servers, options.build, found.node, database)
-    else:
-        yield Restate(servers, options.build, found.node, found.restate, system == "restate_tuned")
+class Deposits:
+    """The loads on one store."""
 
+    def __init__(self, store: WebStore, seconds: float, keys: int) -> None:
+        self.store = store
+        self.job = dataclasses.replace(JOB, keys=keys, seconds=seconds)
+        retried = dataclasses.replace(JOB, keys=keys, count=RETRIED_DEPOSITS, is_random=0)
+        store.servers.wait_until("the first deposits",
+                                 lambda: not store.send(*dataclasses.astuple(retried))["failed"])
+        self.count = store.run(retried)["acknowledged"]
+        self.run(seconds=WARM_UP_FACTOR * seconds, is_random=0)
+        if self.count < store.warm_up_rounds * keys:
+            self.run(seconds=JOB.seconds, count=store.warm_up_rounds * keys - self.count,
+                     is_random=0)
+        self.memory_bytes = store.memory_bytes()
 
-def figures_of(store: WebStore, seconds: float, keys: int) -> dict[str, float]:
-    """Runs the loads on a new store. Raises an error unless each deposit counts exactly once."""
-    job = dataclasses.replace(JOB, keys=keys, seconds=seconds)
-    retried = dataclasses.replace(JOB, keys=keys, count=RETRIED_DEPOSITS, is_random=0)
-    store.servers.wait_until("the first deposits",
-                             lambda: not store.send(*dataclasses.astuple(retried))["failed"])
-    deposits = store.run(retried)["acknowledged"]
-
-    def run(**changes: Any) -> dict[str, Any]:
-        nonlocal deposits
-        figures = store.run(dataclasses.replace(job, first_key=deposits, **changes))
-        deposits += figures["acknowledged"]
+    def run(self, **changes: Any) -> dict[str, Any]:
+        figures = self.store.run(dataclasses.replace(self.job, first_key=self.count, **changes))
+        self.count += figures["acknowledged"]
         return figures
 
-    run(seconds=WARM_UP_FACTOR * seconds, is_random=0)
-    if deposits < store.warm_up_rounds * keys:
-        run(seconds=JOB.seconds, count=store.warm_up_rounds * keys - deposits, is_random=0)
-    many, single = run(), run(in_flight=1, seconds=seconds / 2)
-    memory = store.memory_bytes()
-    if (stored := store.stored(job)) != deposits:
-        raise RuntimeError(f"{deposits} different deposits were acknowledged, but the sum of the "
-                           f"balances is {stored}")
-    return dict(zip(NAMES, (many["elapsed"] / many["acknowledged"], many["p50"], many["p99"],
-                            single["p50"], memory)))
+    def measure(self) -> dict[str, float]:
+        many, single = self.run(), self.run(in_flight=1, seconds=self.job.seconds / 2)
+        return dict(zip(NAMES, (many["elapsed"] / many["acknowledged"], many["p50"], many["p99"],
+                                single["p50"], self.memory_bytes)))
+
+    def check(self) -> None:
+        """Raises an error unless each deposit counts exactly once."""
+        if (stored := self.store.stored(self.job)) != self.count:
+            raise RuntimeError(f"{self.count} different deposits were acknowledged, but the sum of "
+                               f"the balances is {stored}")
 
 
-def measure(system: str, options: argparse.Namespace, found: Installed, servers: Servers,
-            names: list[str]) -> dict[str, float]:
-    with started(system, options, found, servers) as store:
-        figures = figures_of(store, options.seconds, RETRIED_DEPOSITS if options.tiny else JOB.keys)
-    return {name: figures[name] for name in names}
+@contextlib.contextmanager
+def started(system: str, options: argparse.Namespace, found: Installed) -> Iterator[Deposits]:
+    with contextlib.ExitStack() as running:
+        servers = running.enter_context(servers_in(options.scratch))
+        store: WebStore
+        if system == "node_postgres":
+            assert found.node
+            database = running.enter_context(
+                postgres_server(options.build, options.scratch, standbys=2))
+            store = NodeOnPostgres(servers, options.build, found.node, database)
+        elif system == "restate_tuned":
+            assert found.node
+            store = Restate(servers, options.build, found.node, found.restate)
+        else:
+            store = Gateways(servers, options.build)
+        deposits = Deposits(store, options.seconds, RETRIED_DEPOSITS if options.tiny else JOB.keys)
+        yield deposits
+        deposits.check()
+
+
+def in_turns(options: argparse.Namespace, found: Installed) -> Values:
+    with contextlib.ExitStack() as running:
+        turns = {system: running.enter_context(started(system, options, found)).measure
+                 for system in ("casty", CONTROL, *found.versions)}
+        say(f"http: {', '.join(turns)}")
+        return take_turns(turns, options.repeat)
 
 
 def take(options: argparse.Namespace) -> tuple[list[Figure], dict[str, Any], list[str]]:
-    """Returns casty's figures, those of the rivals, and the failures.
-
-    An idle Restate takes processor time, so each system runs alone, and starts in each repetition.
-    """
+    """Returns casty's figures, those of the rivals, and the failures."""
+    if not is_selected(options.filter):
+        return [], {}, []
     found = installed_rivals(options)
-    systems = ["casty", *(rival for rival in RIVALS if rival in found.versions)]
-    values, failed = repeat_steps(options, [
-        Step(system, NAMES, functools.partial(measure, system, options, found))
-        for system in systems])
+    try:
+        values = in_turns(options, found)
+    except RuntimeError as problem:
+        say(f"bench/run: http: {problem}")
+        return [], {}, ["http"]
     figures = [Figure(suite="http", name=name, values=measured,
                       unit="B" if name == "http/memory" else "ns")
-               for name, measured in values["casty"].items()]
+               for name, measured in values["casty"].items()
+               if re.search(options.filter or "", name)]
     others = {rival: dict[str, Any](values[rival], version=found.versions[rival])
               if rival in values else None for rival in RIVALS}
-    return figures, others, failed
+    return figures, {**others, CONTROL: values[CONTROL]}, []

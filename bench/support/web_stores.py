@@ -124,15 +124,14 @@ class NodeOnPostgres(WebStore):
 class Restate(WebStore):
     """Three servers with all roles, which call the handler in one process of Node.js."""
 
-    def __init__(self, servers: Servers, build: pathlib.Path, node: NodeJs, program: str,
-                 is_tuned: bool) -> None:
+    def __init__(self, servers: Servers, build: pathlib.Path, node: NodeJs, program: str) -> None:
         peers, admins, ingresses = (free_addresses(3) for _ in range(3))
         for peer, admin, ingress in zip(peers, admins, ingresses):
             settings = servers.folder / f"restate-{port_of(peer)}.toml"
             settings.write_text(RESTATE_NODE.format(
                 host=HOST, port=port_of(peer), is_first=json.dumps(peer == peers[0]), admin=admin,
                 ingress=ingress, peers=json.dumps([f"http://{each}" for each in peers]),
-            ) + (RESTATE_TUNING if is_tuned else ""))
+            ) + RESTATE_TUNING)
             start_logged(servers, settings.stem, "DO_NOT_TRACK=1", program, "--no-logo",
                          "--config-file", settings)
         self.admin = admins[0]

@@ -125,5 +125,5 @@ void take_far(const rival::rows& rows) {
   rows.take("remote_ping_pong" + workers, "ns",
             [&] { return ping_pong(runtime, *far, rows.size(10'000, 100)); });
   rows.take("remote_tell" + workers, "ns",
-            [&] { return one_way(runtime, *far, rows.size(500'000, 1'000)); });
+            [&] { return one_way(runtime, *far, rows.size(100'000, 1'000)); });
 }

@@ -29,7 +29,7 @@ struct node_state {
 };
 
 double hop(const rival::rows& rows, std::size_t members) {
-  const number hops = rows.size(1'000'000, 1'000);
+  const number hops = rows.size(200'000, 1'000);
   rival::outcome end;
   system_of runtime(rows);
   std::vector<node> nodes;
@@ -178,7 +178,7 @@ struct client_state {
 };
 
 double asks_in_flight(const rival::rows& rows) {
-  const number count = rows.size(1'000'000, 1'000);
+  const number count = rows.size(200'000, 1'000);
   rival::outcome end;
   system_of runtime(rows);
   const auto from = runtime.system.spawn(serve);

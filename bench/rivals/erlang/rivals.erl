@@ -1,20 +1,22 @@
 %% Measures Erlang/OTP, with the same benchmarks and names as casty. Run it with
-%% `erl +S N:N -noshell -epmd_module remote -s rivals main [tiny] REPEAT`, with as many
-%% schedulers as workers.
+%% `erl +S N:N -noshell -epmd_module remote -s rivals main [tiny] NAME`, with as many
+%% schedulers as workers. The name `all` selects all benchmarks.
 -module(rivals).
 -export([main/1, timed/2]).
 
 main(Arguments) ->
     Tiny = lists:member(tiny, Arguments),
-    Repeat = list_to_integer(atom_to_list(lists:last(Arguments))),
     put(tiny, Tiny),
-    put(repeat, Repeat),
+    put(only, atom_to_list(lists:last(Arguments))),
     Workers = erlang:system_info(schedulers_online),
     io:format("# ~s~n", [erlang:system_info(otp_release)]),
     lives(Workers),
     path(Workers),
     programs(Workers),
-    remote:with_node(fun(Other) -> far(Other, Workers) end),
+    case get(only) =:= "all" orelse lists:prefix("remote_", get(only)) of
+        true -> remote:with_node(fun(Other) -> far(Other, Workers) end);
+        false -> ok
+    end,
     halt(0).
 
 path(Workers) ->
@@ -28,9 +30,9 @@ path(Workers) ->
     take_whole("counting", Workers, fun counting/0).
 
 lives(Workers) ->
-    case Workers of
-        1 -> lists:foreach(fun(_) -> cold() end, lists:seq(1, min(3, get(repeat))));
-        _ -> ok
+    case Workers =:= 1 andalso is_selected("cold/state:16") of
+        true -> cold();
+        false -> ok
     end,
     take_whole("short_lives", Workers, fun short_lives/0),
     take_whole("watched_stops", Workers, fun watched_stops/0).
@@ -45,16 +47,20 @@ programs(Workers) ->
 far(Other, Workers) ->
     Suffix = "/workers:" ++ integer_to_list(Workers),
     take("remote_ping_pong" ++ Suffix, "ns",
-         fun() -> remote:ping_pong(Other, size(20000, 100)) end),
-    take("remote_tell" ++ Suffix, "ns", fun() -> remote:tell(Other, size(500000, 1000)) end).
+         fun() -> remote:ping_pong(Other, size(10000, 100)) end),
+    take("remote_tell" ++ Suffix, "ns", fun() -> remote:tell(Other, size(100000, 1000)) end).
 
 name(true, Name, _) -> Name;
 name(false, _, Name) -> Name.
 
 %% Each run has its own process, and therefore a new heap.
 take(Name, Unit, Run) ->
-    _ = alone(Run),
-    lists:foreach(fun(_) -> print(Name, alone(Run), Unit) end, lists:seq(1, get(repeat))).
+    case is_selected(Name) of
+        true -> _ = alone(Run), print(Name, alone(Run), Unit);
+        false -> ok
+    end.
+
+is_selected(Name) -> lists:member(get(only), ["all", Name]).
 
 take_whole(Name, Workers, Run) ->
     take(Name ++ "/workers:" ++ integer_to_list(Workers), "ms", fun() -> Run() / 1.0e6 end).
@@ -90,7 +96,7 @@ timed(Expected, Run) ->
 
 %% A ring whose members pass a token on. With two members, this is ping-pong.
 hop(Members) ->
-    Hops = size(1000000, 1000),
+    Hops = size(200000, 1000),
     Self = self(),
     Last = spawn_link(fun() -> receive {next, Next} -> node_loop(Next, Self) end end),
     First = lists:foldl(fun(_, Next) -> spawn_link(fun() -> node_loop(Next, Self) end) end, Last,
@@ -160,7 +166,7 @@ server() ->
 
 %% Keeps one hundred asks pending, each with its own reference.
 asks_in_flight() ->
-    Count = size(1000000, 1000),
+    Count = size(200000, 1000),
     Self = self(),
     Server = spawn_link(fun server/0),
     Client = spawn_link(fun() -> receive go -> Self ! {sum, window(Server, Count)} end end),

@@ -31,7 +31,7 @@ class node final : public so_5::agent_t {
 };
 
 double hop(const rival::rows& rows, std::size_t members) {
-  const number hops = rows.size(1'000'000, 1'000);
+  const number hops = rows.size(200'000, 1'000);
   rival::outcome end;
   environment_of runtime(rows);
   so_5::mbox_t first;
@@ -222,7 +222,7 @@ class client final : public so_5::agent_t {
 };
 
 double asks_in_flight(const rival::rows& rows) {
-  const number count = rows.size(1'000'000, 1'000);
+  const number count = rows.size(200'000, 1'000);
   rival::outcome end;
   environment_of runtime(rows);
   so_5::mbox_t asks;
