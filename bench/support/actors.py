@@ -8,6 +8,7 @@ from typing import Any
 
 from support import figures, goals, names, rival_headers
 from support.failures import Figure
+from support.increments import say
 from support.rounds import CONTROL, Turn, Values, merge, ratios, take_turns
 
 RIVALS = ("caf", "sobjectizer", "erlang")
@@ -33,8 +34,11 @@ def turn_of_casty(options: argparse.Namespace, name: str, row: str) -> Turn:
     program = options.build / "bench" / f"bench_{program_of(name)}"
     once = argparse.Namespace(tiny=options.tiny, repeat=1,
                               filter=f"^{name}(/iterations:1)?/manual_time")
-    return lambda: {row + each["name"].removeprefix(name): each["values"][0]
-                    for each in figures.of_program("actors", program, once)}
+
+    def turn() -> dict[str, float]:
+        measured = figures.of_program("actors", program, once)  # type: ignore[no-untyped-call]
+        return {row + each["name"].removeprefix(name): each["values"][0] for each in measured}
+    return turn
 
 
 def command_of(rival: str, build: pathlib.Path, name: str, is_tiny: bool) -> list[object] | None:
@@ -61,7 +65,8 @@ def read_lines(printed: str) -> tuple[str, dict[str, float]]:
 
 def turn_of_rival(rival: str, command: list[object], versions: Versions) -> Turn:
     def turn() -> dict[str, float]:
-        versions[rival], measured = read_lines(figures.run(command))
+        printed = figures.run(command)  # type: ignore[no-untyped-call]
+        versions[rival], measured = read_lines(printed)
         return measured
     return turn
 
@@ -90,12 +95,12 @@ def take(options: argparse.Namespace) -> tuple[list[Figure], dict[str, Any], lis
     versions: Versions = {}
     failed = []
     for name in selected(options.filter):
-        figures.say(f"actors: {name}")
+        say(f"actors: {name}")
         try:
             merge(values,
                   scaling(options) if name == SCALING else beside_rivals(options, name, versions))
         except figures.Failed as problem:
-            figures.say(f"bench/run: actors: {name}: {problem}")
+            say(f"bench/run: actors: {name}: {problem}")
             failed.append(name)
     own = [Figure(suite="actors", name=name, unit=unit_of(name), values=measured)
            for name, measured in values["casty"].items()]
@@ -107,5 +112,7 @@ def take(options: argparse.Namespace) -> tuple[list[Figure], dict[str, Any], lis
 def add_compile_times(options: argparse.Namespace, others: dict[str, Any]) -> None:
     """Adds the times of the headers to each C++ library that has been measured."""
     for rival in (each for each in rival_headers.PROGRAMS if others.get(each)):
-        figures.say(f"{figures.RIVAL_NAMES[rival]}, its headers")
-        others[rival] |= rival_headers.take(options.build, rival, 1 if options.tiny else 3)
+        say(f"{figures.RIVAL_NAMES[rival]}, its headers")
+        runs = 1 if options.tiny else 3
+        times = rival_headers.take(options.build, rival, runs)  # type: ignore[no-untyped-call]
+        others[rival] |= times

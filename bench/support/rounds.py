@@ -1,4 +1,4 @@
-"""Compares systems on a machine whose speed changes: they take turns, and each round has a ratio."""
+"""Compares systems on a machine whose speed changes: they take turns, and a round has one ratio."""
 
 import statistics
 from collections.abc import Callable, Mapping, Sequence
@@ -52,7 +52,8 @@ def controls(figures: Sequence[Mapping[str, Any]], control: Figures) -> dict[str
     found: dict[str, list[float]] = {}
     for each in figures:
         if each["unit"] == "ns" and each["name"] in control:
-            found.setdefault(each["suite"], []).extend(ratios(control[each["name"]], each["values"]))
+            of_rounds = ratios(control[each["name"]], each["values"])
+            found.setdefault(each["suite"], []).extend(of_rounds)
     return {suite: statistics.median(values) for suite, values in found.items()}
 
 

@@ -133,7 +133,8 @@ def in_turns(options: argparse.Namespace, found: Installed) -> Values:
         turns = {system: running.enter_context(started(system, options, found)).measure
                  for system in ("casty", CONTROL, *found.versions)}
         say(f"http: {', '.join(turns)}")
-        return take_turns(turns, options.repeat)
+        values = take_turns(turns, options.repeat)
+    return values
 
 
 def take(options: argparse.Namespace) -> tuple[list[Figure], dict[str, Any], list[str]]:
