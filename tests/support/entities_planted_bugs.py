@@ -7,9 +7,16 @@ usage: entities_planted_bugs.py SOURCE... OUTPUT
 import planted_bugs
 
 BUGS = {
+    # A hosted entity holds the messages of its handler, so the bug must get past that, too.
     "an attempt precedes the commit": [
+        ('#include "persistence/entities/outside_calls.hpp"',
+         '#include "persistence/entities/outside_calls.hpp"\n'
+         '#include "runtime/state/send_watch.hpp"'),
         ("  add_after_commit(draft, begun.offer(",
-         "  if (BUG) { begun.offer(now, next_time, true)(); }\n"
+         "  if (BUG) {\n"
+         "    const casty::detail::send_watch::pause unwatched;\n"
+         "    begun.offer(now, next_time, true)();\n"
+         "  }\n"
          "  add_after_commit(draft, begun.offer("),
     ],
     "a second outcome counts": [
