@@ -31,7 +31,7 @@ class request_records {
  public:
   using reply = std::optional<stored_value>;  // nothing: the handler gave none
   /// A recovery may not learn that a request has ended. Its slot may then have another key already.
-  using places = std::map<std::uint32_t, std::set<one_time_key>>;  // by slot
+  using locations = std::map<std::uint32_t, std::set<one_time_key>>;  // by slot
 
   /// Answers a request that was applied before, and fails one whose sender does not wait any more.
   /// False for a new request.
@@ -51,17 +51,17 @@ class request_records {
   void clear() noexcept;
 
   // For `reply_slots`.
-  /// Returns the record with the place instead of its reply.
-  [[nodiscard]] stored_value move_reply(const stored_value& record, const reply_location& place);
-  /// The places of all requests that may be repeated.
-  [[nodiscard]] places used_places() const;
+  /// Returns the record with the location instead of its reply.
+  [[nodiscard]] stored_value move_reply(const stored_value& record, const reply_location& location);
+  /// The locations of all requests that may be repeated.
+  [[nodiscard]] locations used_locations() const;
   /// Takes the reply from the bytes of a record that `move_reply` has replaced.
   void restore_reply(byte_view record);
 
  private:
   struct kept_reply {
     reply given;
-    std::unique_ptr<reply_location> place;  // null: the record has the reply
+    std::unique_ptr<reply_location> location;  // null: the record has the reply
   };
   struct sender {
     std::uint64_t open_from = 0;

@@ -274,8 +274,8 @@ task<void> command_batch::write() {
   if (!is_open()) {
     co_return;
   }
-  if (has_large_reply()) {  // the batch stays open, so an entity that ends meanwhile still writes
-                            // it
+  // The batch stays open meanwhile, so an entity that ends still writes it.
+  if (has_large_reply()) {
     auto moving = state_->move_large_replies(records_);
     co_await moving;
   }

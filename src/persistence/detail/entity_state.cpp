@@ -133,7 +133,7 @@ task<void> entity_state::replay() {
     }
   }
   // Outside of a shard, an actor may find records of requests, but gets no repetitions.
-  if (!requests_.used_places().empty() && fencing_token_of(log_.actor()) != nullptr) {
+  if (!requests_.used_locations().empty() && fencing_token_of(log_.actor()) != nullptr) {
     auto loading = slots().load(requests_, log_);
     co_await loading;
   }

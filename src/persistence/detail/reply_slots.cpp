@@ -58,26 +58,27 @@ void reply_slots::save(std::uint32_t slot, std::vector<std::byte> bytes, const e
 
 task<void> reply_slots::fill(std::vector<stored_value>& records, request_records& requests,
                              const entity_log& log) {
-  reply_location place;
-  for (const request_records::places used = requests.used_places(); used.contains(place.slot);) {
-    ++place.slot;
+  reply_location location;
+  for (const request_records::locations used = requests.used_locations();
+       used.contains(location.slot);) {
+    ++location.slot;
   }
   const open_write counted = log.count_write();
-  if (!known_.contains(place.slot)) {
-    auto reading = read(place.slot, log);
+  if (!known_.contains(location.slot)) {
+    auto reading = read(location.slot, log);
     (void)co_await reading;
   }
-  if (!known_.contains(place.slot) || log.is_frozen()) {
+  if (!known_.contains(location.slot) || log.is_frozen()) {
     co_return;
   }
   std::vector<std::byte> bytes = join_large_records(records);
   try {
-    place.key = storage_of_log(log).encrypt(bytes);
+    location.key = storage_of_log(log).encrypt(bytes);
   } catch (const error&) {
     co_return;
   }
   const auto begin = [&](reply_to<journal_status> done) {
-    save(place.slot, std::move(bytes), log, std::move(done));
+    save(location.slot, std::move(bytes), log, std::move(done));
   };
   auto saving = request_timed<journal_status>(log.actor(), log.named_journal(),
                                               journal_operation::snapshot, begin)
@@ -89,13 +90,13 @@ task<void> reply_slots::fill(std::vector<stored_value>& records, request_records
   }
   for (stored_value& record : records) {
     if (has_large_reply(record)) {
-      record = requests.move_reply(record, place);
+      record = requests.move_reply(record, location);
     }
   }
 }
 
 task<void> reply_slots::load(request_records& requests, const entity_log& log) {
-  const request_records::places used = requests.used_places();
+  const request_records::locations used = requests.used_locations();
   for (const auto& [slot, keys] : used) {
     auto reading = read(slot, log);
     result<snapshot_result> reply = co_await reading;
@@ -124,7 +125,7 @@ void reply_slots::clear_unused(const request_records& requests, const entity_log
     return;
   }
   const trace_switch untraced;
-  const request_records::places used = requests.used_places();
+  const request_records::locations used = requests.used_locations();
   for (const auto& [slot, state] : known_) {
     if (state.is_filled && !used.contains(slot)) {
       save(slot, {}, log, ignored);

@@ -50,20 +50,19 @@ stored_value record_of(const request_id& applied, const request_records::reply& 
   return stored_value::of(record);
 }
 
-// No type of a program has this version, so a release without slots cannot take a place for a
-// reply.
-constexpr std::uint32_t version_of_place = 0;
+// No type of a program has this version. So release 0.7 refuses to decode a location as a reply.
+constexpr std::uint32_t version_of_location = 0;
 
-stored_value record_of(const request_id& applied, const reply_location& place) {
-  stored_value stored = stored_value::of(place);
+stored_value record_of(const request_id& applied, const reply_location& location) {
+  stored_value stored = stored_value::of(location);
   wire::type_label label = stored.type.label();
-  label.version = version_of_place;
+  label.version = version_of_location;
   stored.type = stored_type(label);
   return record_of(applied, request_records::reply(std::move(stored)));
 }
 
-bool has_place(const request_record& record) {
-  return record.reply && record.reply->version == version_of_place &&
+bool has_location(const request_record& record) {
+  return record.reply && record.reply->version == version_of_location &&
          record.reply->type == wire::name_of<reply_location>;
 }
 
@@ -174,8 +173,8 @@ bool request_records::restore(const stored_value& stored) {
   }
   auto record = wire::decode_stored<request_record>(stored.type.label(), stored.bytes);
   kept_reply kept;
-  if (has_place(record)) {
-    kept.place = std::make_unique<reply_location>(wire::decode_stored<reply_location>(
+  if (has_location(record)) {
+    kept.location = std::make_unique<reply_location>(wire::decode_stored<reply_location>(
         stored_type::of<reply_location>().label(), record.reply->bytes));
   } else {
     kept.given = take_reply(record);
@@ -191,8 +190,8 @@ std::vector<stored_value> request_records::stored(const fencing_token& token) {
   for (const auto& [sender, known] : senders_) {
     for (const auto& [number, kept] : known.replies) {
       const request_id applied{sender, number, known.open_from};
-      records.push_back(kept.place ? record_of(applied, *kept.place)
-                                   : record_of(applied, kept.given));
+      records.push_back(kept.location ? record_of(applied, *kept.location)
+                                      : record_of(applied, kept.given));
     }
   }
   return records;
@@ -207,20 +206,21 @@ request_records::kept_reply* request_records::find(std::uint64_t member, std::ui
   return kept == known->second.replies.end() ? nullptr : &kept->second;
 }
 
-stored_value request_records::move_reply(const stored_value& record, const reply_location& place) {
+stored_value request_records::move_reply(const stored_value& record,
+                                         const reply_location& location) {
   const auto whole = wire::decode_stored<request_record>(record.type.label(), record.bytes);
   if (kept_reply* const kept = find(whole.sender, whole.number)) {
-    kept->place = std::make_unique<reply_location>(place);
+    kept->location = std::make_unique<reply_location>(location);
   }
-  return record_of({whole.sender, whole.number, whole.open_from}, place);
+  return record_of({whole.sender, whole.number, whole.open_from}, location);
 }
 
-request_records::places request_records::used_places() const {
-  places used;
+request_records::locations request_records::used_locations() const {
+  locations used;
   for (const auto& [member, known] : senders_) {
     for (const auto& [number, kept] : known.replies) {
-      if (kept.place) {
-        used[kept.place->slot].insert(kept.place->key);
+      if (kept.location) {
+        used[kept.location->slot].insert(kept.location->key);
       }
     }
   }
@@ -230,7 +230,8 @@ request_records::places request_records::used_places() const {
 void request_records::restore_reply(byte_view record) {
   auto whole =
       wire::decode_stored<request_record>(stored_type::of<request_record>().label(), record);
-  if (kept_reply* const kept = find(whole.sender, whole.number); kept != nullptr && kept->place) {
+  if (kept_reply* const kept = find(whole.sender, whole.number);
+      kept != nullptr && kept->location) {
     kept->given = take_reply(whole);
   }
 }
